@@ -60,7 +60,7 @@ type SlotMover interface {
 type Shard interface {
 	// Standing returns the shard's slot map and this server's role in the shard, for the node to announce.
 	Standing() core.Shard
-	// Dispute reports that the given shard claims slots that are in this shard's map.
+	// Dispute tells this node's shard that the named other shard claims some of its slots.
 	Dispute(shard string)
 }
 
@@ -118,7 +118,8 @@ type Node struct {
 
 	// tickedMs is the time of the last tick. It is 0 until the node has joined the bus.
 	tickedMs clock.Instant
-	// stirred is set when an action has changed the server, and not only the bus. locked then wakes the event loop.
+	// stirred is set when an action has changed the server's state, and not only the cluster bus. The method locked then
+	// wakes the event loop.
 	stirred bool
 	running sync.WaitGroup
 }

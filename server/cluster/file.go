@@ -78,7 +78,8 @@ func (f *nodesFile) path() string {
 
 func (f *nodesFile) close() { _ = f.lock.Close() } // Nothing was written to the lock file.
 
-// schedule hands save to keepFile, replacing any save that is still queued. The caller must hold the engine lock.
+// schedule queues save for the goroutine that writes the file (keepFile), replacing any save that is still queued. The
+// caller must hold the engine lock.
 func (f *nodesFile) schedule(save core.Save) {
 	select {
 	case <-f.next:

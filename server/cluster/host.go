@@ -74,7 +74,7 @@ func (n *Node) AwaitSave() (saved func() bool) {
 	return func() bool { return n.rules.Durable(serial) }
 }
 
-// report extends core.Report with the link statistics that only the shell knows.
+// report extends core.Report with statistics about the cluster bus connections, which package core does not know.
 type report struct {
 	core.Report
 	n *Node

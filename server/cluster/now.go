@@ -7,7 +7,7 @@ import (
 	"valkey/server/repl"
 )
 
-// observed is what the shell remembers of the server between steps.
+// observed is what the Node remembers of the server between steps of the cluster's state machine.
 type observed struct {
 	// loaded is set once the startup load has ended.
 	loaded bool
@@ -24,7 +24,7 @@ type observed struct {
 	acks []topology.Ack
 }
 
-// now returns the current time and server state, which the rules take with every step.
+// now returns the current time and server state, which the cluster's state machine takes with every step.
 func (n *Node) now() core.Now {
 	e, seen := n.Engine, &n.seen
 	n.noteWrites()
@@ -60,8 +60,8 @@ func (n *Node) noteWrites() {
 	}
 }
 
-// replicationChanged reports whether the offset or the number of replicas has changed enough that the rules must be
-// polled before the next tick.
+// replicationChanged reports whether the offset or the number of replicas has changed enough that the cluster's state
+// machine must be polled before the next tick.
 func (n *Node) replicationChanged() bool {
 	if n.Shard != nil { // A strict cluster has no elections that depend on replication.
 		return false

@@ -23,7 +23,8 @@ type batch struct {
 // batches is a pool shared by all links, since only a few of them receive at any time.
 var batches = sync.Pool{New: func() any { return new(batch) }}
 
-// receiveBatch waits for a packet, also reads the complete packets already buffered, and hands them all to the rules.
+// receiveBatch waits for a packet, also reads the complete packets already buffered, and hands them all to the
+// cluster's state machine (package core).
 func (n *Node) receiveBatch(l *link, conn net.Conn, r *bufio.Reader) error {
 	packet, err := readPacket(r)
 	if err != nil {

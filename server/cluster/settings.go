@@ -72,7 +72,7 @@ func (n *Node) watchConfig() {
 		"cluster-ping-interval", "cluster-migration-barrier", "cluster-detect-crashes")
 }
 
-// Configure hands changed directives to the rules. It runs under the engine lock.
+// Configure passes changed directives to the cluster's state machine (package core). It runs under the engine lock.
 func (n *Node) Configure() {
 	if s := n.readSettings(); s != n.settings {
 		n.settings = s

@@ -20,8 +20,8 @@ type admission struct {
 const (
 	// warningPauseMs is the minimum interval between warnings, since a rejected node keeps dialing.
 	warningPauseMs = 30_000
-	// probeStageMs is the minimum wait for an answer from a member's old address, in each stage of a probe (see doubt). It
-	// is checked at ticks.
+	// probeStageMs is the minimum wait for an answer from a member's old address, in each stage of the check whether the
+	// member has moved or was cloned (see doubt). The timeout is only noticed at ticks.
 	probeStageMs = 80
 )
 
@@ -95,7 +95,7 @@ func (a *admission) doubt(m *member, at wire.Address) {
 	}
 }
 
-// tick advances the probes that doubt has started.
+// tick advances the checks of whether a member has moved or was cloned; see [admission.doubt].
 func (a *admission) tick() {
 	n := a.n
 	for _, m := range n.members {

@@ -49,7 +49,8 @@ type bus struct {
 
 	held      []Send
 	heldBytes int
-	// awaited is the serial of the Save that packets must wait for, and saved is the latest serial that is durable.
+	// awaited is the serial number of the nodes-file Save that packets must wait for, and saved is that of the latest Save
+	// that is durable.
 	awaited, saved uint64
 	// announcing is set if all members are to get a pong at the end of this step.
 	announcing bool
@@ -145,9 +146,9 @@ func (b *bus) dial(m *member) {
 	n.act(Dial{b.lastID, host, m.BusPort})
 }
 
-// mayHaveMoved reports whether m is lost and has a hostname, in which case dials alternate between IP address and
-// hostname. A link dialed by hostname changes no address: it tells m where this node is, and m's ping then brings m's
-// new address.
+// mayHaveMoved reports whether m is unreachable and has a hostname, in which case dials alternate between IP address
+// and hostname. A dial by hostname does not itself update m's address. It only tells m where this node is, and m's next
+// ping then reveals m's new address.
 func (b *bus) mayHaveMoved(m *member) bool {
 	lost := m.in == nil && (m.failing() || m.displaced || m.heardMs == 0)
 	return lost && m.Hostname != "" && m.BusPort != 0 && !isLoopback(cmp.Or(m.IP, b.n.myself.IP))
@@ -214,8 +215,8 @@ func (b *bus) bind(l *link, m *member) {
 	l.member, m.in = m, l
 }
 
-// adopt gives m, whose handshake has just ended, the newest inbound link on which it spoke while it was still unknown.
-// This cannot wait for m's next ping there, which m sends only after it has got an answer.
+// adopt binds to member m, whose handshake has just ended, the newest inbound link that m used while it was still
+// unknown. This cannot wait for m's next ping on that link, because m sends none until its last one is answered.
 func (b *bus) adopt(m *member) {
 	var latest *link
 	for _, l := range b.links {
@@ -285,7 +286,8 @@ func (b *bus) greeting(l *link, kind wire.Type) *wire.Message {
 	n, m := b.n, b.message(kind)
 	m.Hints |= wire.Extensible
 	m.Marks.Set(wire.InSync, l.member != nil && l.member.toldInSync)
-	// A running script may still write, so the offset is not final.
+	// Paused tells the replica in a manual failover that this node's offset is final, which is not so while a running
+	// script may still write.
 	if n.handover.agreed && l.member == n.handover.heir && !n.now.Busy {
 		m.Hints |= wire.Paused
 	}
@@ -304,8 +306,8 @@ func (b *bus) greeting(l *link, kind wire.Type) *wire.Message {
 	return m
 }
 
-// overtake sends a pong without the InSync mark on l, bypassing the packets that are held for a save. The pong repeats
-// an earlier header, so it reveals nothing that a crash could undo.
+// overtake tells the replica on l that it is no longer in sync, by a pong that bypasses the packets waiting for the
+// nodes file to be saved. The pong repeats an earlier header, so it reveals nothing that a crash could undo.
 func (b *bus) overtake(l *link) {
 	if b.saved < b.awaited && b.durable.Sender == b.n.myself.id && b.durable.Primary == "" {
 		packet := wire.Encode(&wire.Message{Type: wire.Pong, Header: b.durable})
@@ -314,8 +316,9 @@ func (b *bus) overtake(l *link) {
 	}
 }
 
-// farewell returns the pongs that announce an orderly exit. They lack the ElectsEarly mark, so no replica treats the
-// exit as a crash. Each goes on both links of a member, so that no older packet is read after it.
+// farewell returns the pongs that announce an orderly exit. They lack the flag wire.ElectsEarly, so no replica treats
+// the exit as a crash and starts an early election. Each goes on both links of a member, so that no older packet is
+// read after it.
 func (b *bus) farewell() (last []Send) {
 	for _, member := range b.n.members {
 		for _, l := range member.openLinks() {

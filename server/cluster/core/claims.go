@@ -14,8 +14,8 @@ type claims struct {
 	// lost holds the slots whose keys must be deleted once the server is not busy, or nil.
 	lost *topology.Slots
 
-	// taken is the serial of the Save that records the slots of the last atomic import. Writers wait for that save,
-	// because a node that restarts without it deletes the keys of those slots.
+	// taken is the serial number of the nodes-file Save that records the slots of the last atomic import. Writers wait for
+	// that save, because a node that restarts without it deletes the keys of those slots.
 	taken uint64
 }
 
@@ -26,7 +26,8 @@ func (c *claims) fromPrimary(sender *member, m *wire.Message) {
 	if promoted {
 		n.makePrimary(sender)
 	}
-	if x := m.Extensions; x != nil && x.ShardID != "" { // The shard is set first, because apply judges the claim by it.
+	// The shard is set first, because apply needs it to judge the sender's claim to slots.
+	if x := m.Extensions; x != nil && x.ShardID != "" {
 		n.setShard(sender, x.ShardID)
 	}
 	if promoted || sender.slots != m.Slots {

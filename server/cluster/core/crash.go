@@ -21,9 +21,10 @@ type crashWatch struct {
 	// toldMs is when this primary last sent its offset to the voters because a replica lagged.
 	toldMs clock.Instant
 
-	// acknowledged is the offset at which acknowledge last made this replica report to its primary.
+	// acknowledged is the offset that this replica last reported to its primary through the acknowledge method.
 	acknowledged int64
-	// explainedMs identifies the last crash that explain has logged, by the primary's inboundLostMs.
+	// explainedMs is when the link from the primary was lost (inboundLostMs) in the last crash that explain has logged, so
+	// that each crash is logged once.
 	explainedMs clock.Instant
 }
 
@@ -33,14 +34,15 @@ const (
 	// lagBytesMax is how far an in-sync replica may trail a primary that has an AOF: about what the replica's socket can
 	// buffer.
 	lagBytesMax = 256 << 10
-	// AckBytes is how far the replication offset may advance before the shell must send a Poll, and before a replica
-	// acknowledges it without waiting for a tick.
+	// AckBytes is how far the replication offset may advance before the Node must be given a Poll event, and before a
+	// replica acknowledges the offset without waiting for a tick.
 	AckBytes = lagBytesMax / 4
 
 	refusalsEnough = 3 // refusalsEnough is the number of consecutive refused dials that count as a crash.
 	// togetherMs is how close in time the replication link and the bus link must end, for a crash to be the cause.
 	togetherMs = 250
-	// blindMs is the longest gap between refused dials that is too short for the primary to have restarted and served.
+	// blindMs is how long the primary may go unchecked between two refused dials. In a longer gap it could have restarted
+	// and served clients unseen.
 	blindMs = startDelayMs / 2
 	// tellsPerTimeout limits how often per node timeout a primary sends a pong to every voter because a replica lags.
 	tellsPerTimeout = 4
@@ -70,7 +72,8 @@ func (w *crashWatch) acknowledge(bytes int64) {
 	}
 }
 
-// electsEarly reports whether this node and a member both take part in early elections.
+// electsEarly reports whether this node and m both take part in early elections, which replace a crashed primary before
+// the node timeout.
 func (w *crashWatch) electsEarly(m *member) bool {
 	return w.n.settings.DetectCrashes && m.marks.Has(wire.ElectsEarly)
 }
@@ -85,13 +88,14 @@ func (w *crashWatch) review(mayRise bool) {
 			continue
 		}
 		r.toldInSync = inSync
-		for _, l := range r.openLinks() { // Use both links, so that the replica cannot read an older mark last.
+		for _, l := range r.openLinks() { // Tell both links, so that a stale InSync flag cannot arrive last.
 			if !inSync {
-				n.bus.overtake(l) // Clients are answered during a save, so this news cannot wait for one.
+				n.bus.overtake(l) // Don't wait for a nodes file save: clients are served meanwhile.
 			}
 			n.bus.greet(l, wire.Pong)
 		}
-		// The replica may be unreachable, so send the offset to the voters too. They refuse a candidate that is behind it.
+		// The lagging replica may be unreachable, so also send this primary's offset to the voters. They refuse a candidate
+		// that is behind that offset.
 		if !inSync && n.now.msSince(w.toldMs) > n.settings.NodeTimeoutMs/tellsPerTimeout {
 			w.toldMs = n.now.Ms
 			n.bus.inform((*member).votes)
@@ -110,8 +114,8 @@ func (w *crashWatch) keepsUp(replica *member) bool {
 	return acked >= w.offsets[0] && !tooFar
 }
 
-// refused records that a dial to m was refused. It drops m's InSync mark if m could have restarted and served since it
-// was last checked.
+// refused records that a dial to m was refused. If m could have restarted and served clients since it was last checked,
+// refused forgets m's statement that this replica is in sync.
 func (w *crashWatch) refused(m *member) {
 	now := w.n.now.Ms
 	if m.in == nil && now-max(m.refusedMs, m.inboundLostMs) > blindMs {
@@ -124,8 +128,8 @@ func (w *crashWatch) refused(m *member) {
 // gone reports whether nothing has listened at a member's address since its links ended.
 func (m *member) gone() bool { return m.refusals > 0 && m.in == nil }
 
-// watches reports whether m is this replica's primary, has stopped listening while its last message marked this replica
-// as in sync, and is not flagged as failed yet.
+// watches reports whether m is this replica's primary and seems to have crashed: it has stopped listening, its last
+// message marked this replica as in sync, and it is not flagged as failed yet.
 func (w *crashWatch) watches(m *member) bool {
 	return m == w.n.myself.primary && m.gone() && m.marks.Has(wire.InSync) && !m.is(wire.Failed)
 }
@@ -158,7 +162,8 @@ func (w *crashWatch) mayStand() bool {
 	return voters >= w.n.quorum()
 }
 
-// explain logs, once for each crash, why this replica holds no early election.
+// explain logs, once for each crash of the primary, why this replica does not start an election before the node
+// timeout.
 func (w *crashWatch) explain() {
 	n, primary := w.n, w.n.myself.primary
 	if primary == nil || !primary.gone() || !w.electsEarly(primary) || primary.failing() {
@@ -180,8 +185,9 @@ func (w *crashWatch) votesEarly(m *member) bool {
 	return m.votes() && w.electsEarly(m) && m.out != nil && m.out.up && !m.failing()
 }
 
-// objection returns why candidate gets no vote in an early election, or "". A voter needs only one refused dial to the
-// primary, so that it has its evidence by the time the candidate has counted refusalsEnough.
+// objection returns why candidate gets no vote in an early election (one held before the node timeout), or "". A voter
+// needs only one refused dial to the primary, so that it has its evidence by the time the candidate has counted
+// refusalsEnough.
 func (w *crashWatch) objection(candidate *member, m *wire.Message) string {
 	switch primary := candidate.primary; {
 	case !w.n.settings.DetectCrashes || !primary.gone():

@@ -45,7 +45,8 @@ func (d *detector) tick() {
 	}
 }
 
-// examine flags m as suspected (PFAIL) if it has been silent for the node timeout, or has gone and been replaced.
+// examine flags m as suspected (PFAIL) if it has been silent for the node timeout, or if it is a primary whose process
+// has ended and whose replica has taken over its slots.
 func (d *detector) examine(m *member) {
 	n := d.n
 	if m.is(wire.Myself|wire.Handshake) || m.failing() {
@@ -57,7 +58,7 @@ func (d *detector) examine(m *member) {
 		return
 	}
 	n.note(Notice, "Node %s does not answer, and is suspected (PFAIL)", m)
-	m.flags |= wire.Suspected // The flag is in no view and survives no restart, so changed is not set.
+	m.flags |= wire.Suspected // The flag is neither published in the topology nor saved, so n.changed is not set.
 	if n.myself.votes() && (m.votes() || replaced) {
 		n.bus.inform((*member).votes)
 	}

@@ -25,9 +25,10 @@ type Shard struct {
 type directory struct {
 	n *Node
 
-	// tenure is the latest Shard.Tenure for which this node has announced itself as primary.
+	// tenure is the latest term as the shard's primary (Shard.Tenure) that this node has announced to the cluster.
 	tenure uint64
-	// shown is the slot map that was last applied to the roster, where its slots were assigned to head.
+	// shown is the slot map that showSlots last copied into the table of slot owners. head is the primary that got its
+	// slots.
 	shown *slotmap.Map
 	head  *member
 	// outbid is set when a rival's epoch makes other nodes disregard this node's role or slots. tick then takes a new
@@ -94,8 +95,8 @@ func (d *directory) install(head *member) {
 	}
 }
 
-// led applies the news that m was its shard's primary in epoch. It reports whether m is the shard's primary in the
-// roster afterward.
+// led applies the news that m was its shard's primary in epoch. It reports whether this node regards m as that shard's
+// primary afterward.
 func (d *directory) led(m *member, epoch uint64) bool {
 	n, head := d.n, d.headOf(m.shard)
 	switch {
@@ -133,8 +134,8 @@ func (d *directory) greeted(sender *member, m *wire.Message) {
 	}
 }
 
-// claim gives sender, the primary of another shard, the claimed slots that it wins. It never wins a slot that this
-// shard's map owns: only a change of that map gives one up.
+// claim gives sender, the primary of another shard, those of the slots it claims that it wins. The sender never wins a
+// slot that this shard's slot map owns: only a change of that map gives one up.
 func (d *directory) claim(sender *member, claimed *topology.Slots) {
 	n, own := d.n, new(topology.Slots)
 	if sender.shard == n.myself.shard {
@@ -164,7 +165,8 @@ func (d *directory) claim(sender *member, claimed *topology.Slots) {
 	}
 }
 
-// updated applies an UPDATE message, which names the rival that another node believes instead of this node.
+// updated applies an UPDATE message, in which another node says that it believes a rival's claim over this node's.
+// m.About names the rival.
 func (d *directory) updated(m *wire.Message) {
 	n, about := d.n, d.n.known(m.About)
 	switch {
@@ -176,7 +178,8 @@ func (d *directory) updated(m *wire.Message) {
 	}
 }
 
-// tick takes a new epoch if this node was outbid. Doing so only once per tick keeps two rivals from flooding the bus.
+// tick takes a new epoch if a rival's epoch has beaten this node's (see outbid). Doing so only once per tick keeps two
+// rivals from flooding the bus.
 func (d *directory) tick() {
 	if d.outbid && d.n.now.Shard.Serves {
 		d.takeEpoch()
@@ -193,8 +196,8 @@ func (d *directory) takeEpoch() {
 	n.claims.takeNextEpoch()
 }
 
-// step brings the roster in line with the server's role and slot map. It waits for the startup load, which replays old
-// maps that must not be announced.
+// step brings this node's table of members and slots in line with the server's role and slot map. It waits for the
+// startup load, which replays old maps that must not be announced.
 func (d *directory) step() {
 	n, me, s := d.n, d.n.myself, d.n.now.Shard
 	if s.Map == nil || n.now.Loading {
@@ -223,8 +226,9 @@ func (d *directory) ownHead() *member {
 	return nil
 }
 
-// showSlots applies the slot map to the roster. Owned slots go to this shard's primary, and slots that were given away
-// go to the primary of their target shard, so that clients are redirected there.
+// showSlots copies the strict cluster's slot map into this node's table of slot owners. Owned slots go to this shard's
+// primary, and slots that were given away go to the primary of their target shard, so that clients are redirected
+// there.
 func (d *directory) showSlots() {
 	n, m, head := d.n, d.shown, d.head
 	gained, lost := false, false

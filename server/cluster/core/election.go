@@ -15,20 +15,21 @@ type election struct {
 
 	// early is set if the primary has crashed but is not yet flagged as failed; see crashWatch.
 	early bool
-	// startMs is when this replica will request votes, or did. It is 0 while there is no bid.
+	// startMs is when this replica will request votes, or did. It is 0 while it is not standing for election.
 	startMs           clock.Instant
 	rank, primaryRank int
 	// epoch is the epoch in which votes were requested, or 0 before the request.
 	epoch uint64
 	// quorum is the number of votes that were needed at the time of the request.
 	quorum int
-	// vouched is set if only votes with the Vouched mark count; see validity.
+	// vouched is set if a vote counts only if it has the Vouched mark, by which the voter confirms that the primary did
+	// not keep running while this replica was down. See [validity].
 	vouched         bool
 	voters, deniers []*member
 
-	// defeats counts the consecutive bids that were denied.
+	// defeats counts the consecutive elections in which this replica was denied.
 	defeats int
-	// retryMs is the earliest time for the next bid.
+	// retryMs is the earliest time at which this replica may stand for election again.
 	retryMs clock.Instant
 
 	// obstacle is the last logged reason why this replica cannot take over.
@@ -40,7 +41,7 @@ const (
 	delayDivisor   = 30 // delayDivisor divides the node timeout to give the base delay of an election, up to delayMostMs.
 	emptyDelayMs   = 500
 	attemptLeastMs = 2000
-	defeatsMax     = 16 // defeatsMax caps how many defeats double the pause between bids.
+	defeatsMax     = 16 // defeatsMax caps how often defeats double the pause between elections.
 )
 
 func (e *election) reset() { *e = election{n: e.n} }
@@ -54,11 +55,13 @@ func (e *election) step() {
 	early := !manual && n.crashWatch.mayStand()
 	automatic := primary != nil && (primary.is(wire.Failed) || early) && !n.settings.NoFailover
 	if primary == nil || !automatic && !manual || n.settings.Pinned {
-		// Drop the bid, or after the next failure this replica would wait for it to expire. The epoch is kept for the log.
+		// Abandon the election, or after the next failure this replica would wait for it to expire. The epoch is kept for the
+		// log.
 		*e = election{n: n, epoch: e.epoch}
 		return
 	}
-	if early != e.early { // A lost early election must not delay the regular one.
+	// Losing an election held before the primary was flagged as failed must not delay the regular one.
+	if early != e.early {
 		*e = election{n: n, early: early}
 	}
 	if obstacle := e.unfit(); obstacle != "" && !manual {
@@ -89,8 +92,9 @@ func (e *election) step() {
 // roster may have a successor that is not in the roster yet.
 func (e *election) needed() int { return max(e.quorum, e.n.electionQuorum()) }
 
-// persistent reports whether the bid is retried soon whatever the reason for a denial. That holds for early elections
-// and for takeovers from a restarted primary, whose voters often have only just started or have not seen the crash yet.
+// persistent reports whether a denied election is retried soon, whatever the reason for the denial. That holds before a
+// crashed primary is flagged as failed, and for takeovers from a restarted primary. In those cases the voters often
+// have not seen the crash yet, or have only just started.
 func (e *election) persistent() bool { return e.early || e.n.handover.automatic }
 
 func (e *election) attemptMs() int64 {
@@ -217,7 +221,7 @@ func (e *election) ask(manual bool) {
 	switch {
 	case e.early:
 		m.Marks |= wire.Early
-	case manual || unrivaled: // With unrivaled, the request may reach a voter before the FAIL message does.
+	case manual || unrivaled: // An unrivaled replica asks at once, so a voter may get the request before the FAIL message.
 		m.Hints |= wire.ForceAck
 	}
 	n.bus.broadcast(m)
@@ -234,8 +238,9 @@ func (e *election) acknowledged(voter *member, m *wire.Message) {
 	}
 }
 
-// denied counts a denial, and abandons the bid once it cannot reach a majority, as after a split vote. The next bid
-// follows a random pause that doubles, so that candidates stop colliding and a hopeless bid does not use up epochs.
+// denied counts a denial, and abandons the election once it cannot reach a majority, as after a split vote. The next
+// election follows a random pause that doubles, so that candidates stop colliding and a hopeless candidate does not use
+// up epochs.
 func (e *election) denied(voter *member, d wire.Denial) {
 	n := e.n
 	worthRepeating := d.Reason.Passing() || e.persistent()
@@ -258,7 +263,8 @@ func (e *election) denied(voter *member, d wire.Denial) {
 	}
 }
 
-// overtaken abandons the bid if the primary by has reached the bid's epoch, so that the next bid can begin at once.
+// overtaken abandons this replica's election if another primary, by, has reached the election's epoch, so that the next
+// election can begin at once.
 func (e *election) overtaken(by *member) {
 	if e.epoch != 0 && by.epoch >= e.epoch {
 		// Matched by Valkey's test suite: "Failover election in progress for epoch", "Resetting the election".

@@ -17,15 +17,17 @@ type handover struct {
 
 	// heir is, on the primary, the replica that requested the hand-over.
 	heir *member
-	// askedAt is the primary's offset at the time of the request, which the heir should reach before writes pause.
+	// askedAt is the primary's offset when the hand-over was requested. The requesting replica should reach it before
+	// writes pause.
 	askedAt int64
-	// heirAt is the heir's offset at the time of the request.
+	// heirAt is the replication offset that the replica requesting the hand-over had reached when it asked.
 	heirAt int64
-	// agreed is set once the primary pauses writes for the heir.
+	// agreed is set once the primary pauses writes for the replica that is to take over.
 	agreed bool
-	// unwritten is set if the request is valid only while the primary has taken no write since it started.
+	// unwritten is set if the request for a hand-over is valid only if the primary has accepted no write since its process
+	// started.
 	unwritten bool
-	// holding is the value of the last HoldWrites action.
+	// holding is true if the last HoldWrites action paused clients' writes, and false if it resumed them.
 	holding bool
 	// bidMs is when a replica of this primary last requested votes.
 	bidMs clock.Instant
@@ -37,7 +39,7 @@ type handover struct {
 	target    int64
 	// ready is set once the election may begin.
 	ready bool
-	// automatic is set if the failover is of the kind afterRestart.
+	// automatic is set if no operator asked for the failover: the primary has restarted with less data (afterRestart).
 	automatic bool
 }
 
@@ -133,7 +135,8 @@ func (h *handover) wouldCatchUp() bool {
 	return spentMs >= sampleMs && gained > 0 && float64(gained)*float64(leftMs) >= float64(behind)*float64(spentMs)
 }
 
-// agree starts pausing writes for the heir if there is no objection. It reports whether this call started the pause.
+// agree starts pausing writes so that the replica that requested the hand-over can catch up, unless h.objection gives a
+// reason not to. It reports whether this call started the pause.
 func (h *handover) agree() bool {
 	if h.heir == nil || h.agreed || h.objection() != "" {
 		return false

@@ -10,8 +10,8 @@ import (
 // them far sooner.
 const lapseMs = 5000
 
-// lapse finds the slots of a strict cluster that no shard owns, as after a restore of a move's target. Left with their
-// last known owners, they would send clients from one shard to the other for ever.
+// lapse finds the slots of a strict cluster that no shard owns, as after the target of a slot move is restored from a
+// backup. If they stayed assigned to their last known owners, the shards would redirect clients to each other forever.
 type lapse struct {
 	// slots have been unclaimed without interruption since sinceMs.
 	slots   topology.Slots

@@ -297,7 +297,7 @@ func (s *membership) readExtensions(sender *member, x *wire.Extensions) {
 			// The extra second makes up for LeftSec being rounded down.
 			s.bannedUntilMs = max(s.bannedUntilMs, n.now.inMs(leftMs+1000))
 		case m != nil && n.settings.Strict && m.slotCount > 0:
-			// Keep the member, which still redirects clients to the new owner of its slots.
+			// Keep the banned member, which can still redirect clients to the new owner of its slots.
 		case m != nil && m != n.myself.primary && m != sender:
 			s.ban(b.ID, leftMs)
 			s.drop(m)

@@ -88,8 +88,8 @@ func (c *claims) isOutdated(claimant *member, s int) bool {
 	return claimant.outdated != nil && claimant.outdated.Has(s) && !movesBack
 }
 
-// defend takes a config epoch above that of a member with an outdated claim, so that the other nodes reject the claim
-// too.
+// defend raises this node's config epoch above that of a node that still claims slots that have moved here, so that the
+// other nodes reject its claim too.
 func (c *claims) defend(against *member) {
 	n := c.n
 	n.currentEpoch = max(n.currentEpoch, against.epoch)

@@ -46,7 +46,8 @@ func (m move) wantKeys(least int64) {
 
 const allKeys = 2 * oldKeys
 
-// TestAFailoverWaitsForTheEndOfAMove delays the target's claim of the slot, and starts a failover meanwhile.
+// TestAFailoverWaitsForTheEndOfAMove delays a slot move just before the target announces that it owns the slot, and
+// starts a failover of the source meanwhile.
 func TestAFailoverWaitsForTheEndOfAMove(t *testing.T) {
 	for _, event := range incidents[:2] {
 		m := newMove(t)

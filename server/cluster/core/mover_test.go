@@ -9,7 +9,7 @@ import (
 	"valkey/server/cluster/topology"
 )
 
-// watchedSlot is the one slot whose keys the machines model; see data.keys.
+// watchedSlot is the only slot whose keys the simulated servers keep count of; see data.keys.
 const watchedSlot = 7
 
 // mover runs a machine's atomic slot moves with the real slotjob rules, as package slotmove does.
@@ -72,7 +72,7 @@ func (m *machine) establish(source *machine, j *slotjob.Job) {
 
 func (m *machine) hangUp() { m.tell(func(peer *machine) { peer.post(slotjob.Closed{}) }) }
 
-// forward sends the watched slot, as it is now, to the target.
+// forward sends the current number of keys in watchedSlot to the target of the migration.
 func (m *machine) forward() {
 	keys := m.keys
 	m.tell(func(target *machine) {
@@ -138,7 +138,8 @@ func (m *machine) tendMove() {
 	}
 }
 
-// reconcile compares the keys with the slots, as the shell does after a load and after a promotion.
+// reconcile compares the machine's keys with the slots that it owns, as a real server does after a load and after a
+// promotion.
 func (m *machine) reconcile() {
 	if m.keys > 0 {
 		var withKeys topology.Slots

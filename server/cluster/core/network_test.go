@@ -61,7 +61,7 @@ func (m *machine) send(s core.Send) {
 		m.w.fail("%s sends an unreadable packet: %v", m.name, err)
 	}
 	m.sentPackets, m.sentBytes = m.sentPackets+1, m.sentBytes+int64(len(s.Packet))
-	if !m.settings().Strict { // In a strict cluster, claims on the bus decide nothing, so the referee ignores them.
+	if !m.settings().Strict { // In a strict cluster, slot claims on the bus decide nothing, so they are not checked.
 		m.w.referee.sent(m, message)
 	}
 	if e := m.ends[s.Link]; e != nil {

@@ -13,8 +13,8 @@ import (
 	"valkey/server/cluster/wire"
 )
 
-// Node is the state machine of one cluster node. Each of its parts keeps the state of one job, and reaches the other
-// parts through the Node.
+// Node is the state machine of one cluster node. Each of its components keeps the state of one concern, such as
+// elections, and reaches the other components through the Node.
 type Node struct {
 	roster
 	settings Settings
@@ -36,13 +36,13 @@ type Node struct {
 	election   election
 	handover   handover
 	role       role
-	// directory is used in a strict cluster, in place of claims and the six parts above.
+	// directory is used in a strict cluster, in place of the field claims and the six fields from crashWatch to role.
 	directory directory
 
 	view *topology.View
-	// serial is the serial of the latest Snapshot.
+	// serial numbers the versions of the nodes file: it is that of the latest call of Snapshot.
 	serial uint64
-	// saving is the serial of the latest Save action.
+	// saving is the serial number of the latest Save action, which writes the nodes file.
 	saving uint64
 	// savingMs is when the latest Save action was issued.
 	savingMs clock.Instant
@@ -136,8 +136,8 @@ func (n *Node) tickRoles() {
 	n.role.tick()
 }
 
-// Hurried reports whether the node needs a Poll after every batch. That is so while it waits for a script or a load to
-// end, or for replication to reach the offset at which the primary has paused writes.
+// Hurried reports whether the node needs a Poll event after every batch of commands. That is so while it waits for a
+// script or a load to end, or for replication to reach the offset at which the primary has paused writes.
 func (n *Node) Hurried() bool { return n.now.Busy || n.handover.catchingUp() }
 
 // AwaitsReplicas reports whether this primary has restarted, and refuses clients until the replicas that are ahead of
@@ -147,7 +147,7 @@ func (n *Node) AwaitsReplicas() bool { return n.restart.waiting() }
 // Yielding reports whether a replica may be about to replace this primary. No slot move may be finalized meanwhile.
 func (n *Node) Yielding() bool { return n.handover.yielding() }
 
-// MayName reports whether this primary, when it shuts down, may tell the replica with the ID heir to take over.
+// MayName reports whether this primary, when it shuts down, may tell the replica whose ID is heir to take over.
 func (n *Node) MayName(now Now, heir string) bool {
 	m := n.known(heir)
 	return m != nil && !now.Deciding && !n.claims.misinformed(m)
@@ -160,10 +160,11 @@ func (n *Node) DelaysExit(now Now) bool {
 	})
 }
 
-// Promised returns the serial of the Save that covers all changes so far to this node's vote, epoch, role and slots.
+// Promised returns the serial number of the Save of the nodes file that includes all changes so far to this node's
+// vote, epoch, role and slots.
 func (n *Node) Promised() uint64 { return n.bus.awaited }
 
-// Durable reports whether the Save with the given serial, or a later one, is on disk.
+// Durable reports whether the Save of the nodes file with the given serial number, or a later one, is on disk.
 func (n *Node) Durable(serial uint64) bool { return n.bus.saved >= serial }
 
 // Farewell returns the last packets of an orderly shutdown, which make the other nodes wait the full node timeout for
@@ -191,9 +192,10 @@ func (n *Node) begin(now Now) {
 	me.setOffset(offset)
 }
 
-// finishStep derives the role, the save and the view from the roster, and returns the step's actions. Their order
-// matters: the server has its new role before commands are routed by it, paused writers are routed by the new view, and
-// a packet is sent only after the save that it depends on.
+// finishStep derives three things from the roster (the members, their roles and slots): this node's role, any save of
+// the nodes file, and the routing view. It returns the step's actions, whose order matters: the server has its new role
+// before commands are routed by that role, paused writers are routed by the new view, and a packet is sent only after
+// the save that it depends on.
 func (n *Node) finishStep() []Action {
 	n.stepRoles()
 	n.save()
@@ -238,7 +240,8 @@ func (n *Node) promise() {
 	n.bus.awaited = n.serial + 1
 }
 
-// announce is like promise, and also sends a pong to all nodes so that they hear of the change at once.
+// announce records a change that must be saved before any packet is sent (see promise), and also sends a pong to all
+// nodes so that they hear of it at once.
 func (n *Node) announce() {
 	n.promise()
 	n.bus.announcing = true

@@ -47,7 +47,7 @@ func (w *world) disturb(source, target *machine) {
 		target.record("ITS BUS IS LATE")
 		target.lateUntilMs = w.ms + forMs
 	case 1:
-		// A shorter hang could fall into the known gap of early elections; see DESIGN.md.
+		// A shorter hang could let an early election (before the node timeout) lose writes, a known gap; see ../DESIGN.md.
 		each(replicas, func(r *machine) { r.hang(w.timeoutMs/2 + forMs) })
 	case 2:
 		each(replicas, func(r *machine) {

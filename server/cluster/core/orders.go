@@ -127,7 +127,8 @@ func (p operator) setSlot(o topology.Order) error {
 		n.importing[s] = other
 	}
 	opened := o.Verb == topology.SlotMigrating || o.Verb == topology.SlotImporting
-	if opened && !o.FromPrimary { // Only a primary needs the save: a replica deletes no keys at startup.
+	// Only a primary must save the open slot to the nodes file: a replica deletes no keys at startup.
+	if opened && !o.FromPrimary {
 		n.promise()
 	}
 	n.changed = true

@@ -5,7 +5,8 @@ import (
 	"valkey/server/cluster/wire"
 )
 
-// saveRestMs is the minimum interval between saves that no packet waits for: a resharding changes every roster often.
+// saveRestMs is the minimum interval between saves of the nodes file, unless a packet is waiting for the save. Without
+// it, a resharding would make every node save very often.
 const saveRestMs = 2 * TickMs
 
 // save issues a Save if one is due. Only one is in flight at a time: in a large cluster, changes come faster than the

@@ -6,7 +6,7 @@ import "valkey/server/cluster/wire"
 func (n *Node) receive(l *link, m *wire.Message) {
 	if m.Light {
 		if l.member == nil || l.member.is(wire.Handshake) {
-			n.bus.close(l) // A light message names no sender, and neither does this link.
+			n.bus.close(l) // A message with a light header names no sender, and this link's peer is not known either.
 			return
 		}
 		l.member.heardMs = n.now.Ms
@@ -45,7 +45,8 @@ func (n *Node) receive(l *link, m *wire.Message) {
 	}
 }
 
-// readDecision applies a message by which the nodes of a cluster without sentinels decide on roles and slots.
+// readDecision applies the cluster bus messages that decide roles and slot ownership, such as failover votes, in a
+// cluster without sentinels.
 func (n *Node) readDecision(l *link, sender *member, m *wire.Message) {
 	switch m.Type {
 	case wire.Update:

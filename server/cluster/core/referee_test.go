@@ -12,8 +12,8 @@ import (
 // queries a node.
 type referee struct {
 	w *world
-	// unvoted is set once an operator has raised an epoch without a vote, by a takeover or by moving a slot. Two nodes
-	// may then pick the same one, and disagree about who votes.
+	// unvoted is set once an operator has raised an epoch without a vote, by a takeover or by moving a slot. Two nodes may
+	// then pick the same epoch, and disagree about who votes.
 	unvoted bool
 
 	voted map[ballot]bool
@@ -108,9 +108,9 @@ func (r *referee) ordered(m *machine, o topology.Order) {
 	}
 }
 
-// keptWrites checks that a promotion that Valkey would not have made discards no write of the old primary. Valkey
-// promotes on an operator's order, and once the old primary is flagged as failed; restartInTime checks that no flag
-// comes early.
+// keptWrites checks that the promotion of m loses no write of the old primary, unless Valkey would have promoted too:
+// on an operator's order, or once the old primary is flagged as failed. restartInTime checks that this flag is not set
+// early.
 func (r *referee) keptWrites(m *machine) {
 	old := m.primary
 	// The extra two timeouts allow for jumps of m's clock.

@@ -29,7 +29,8 @@ func (n *Node) buildView() *topology.View {
 			m.shown.Primary, primary.Replicas = primary, append(primary.Replicas, m.shown)
 		}
 	}
-	// This node has the shard's keys, although it does not know the shard's primary.
+	// In a strict cluster whose shard has no known primary, show the shard's slots as this node's, since it has their
+	// keys.
 	if d := &n.directory; d.shown != nil && d.head == nil {
 		n.myself.shown.Slots = *d.shown.Owned
 	}

@@ -15,10 +15,12 @@ type restart struct {
 
 	// served is set once this node has seen the cluster state ok since it started.
 	served bool
-	// unsynced is set while this replica has data, but has neither a link to its primary nor an accepted full sync.
-	// Changes are sent to the shard at once, with the final offset by which the siblings rank themselves.
+	// unsynced is set while this replica has data, but has neither a link to its primary nor an accepted full sync. When
+	// the flag changes, the shard's other nodes are told at once, and get the final offset by which the replicas rank
+	// themselves.
 	unsynced bool
-	// written is set once this primary has taken a write since it started. Changes are sent to the shard at once.
+	// written is set once this primary has taken a write since it started. When the flag changes, the shard's other nodes
+	// are told at once.
 	written bool
 	// refusedMs is when mayTakeOver became true, or 0 while it is false.
 	refusedMs clock.Instant
@@ -32,7 +34,8 @@ const (
 	siblingTurnMs = 1500
 )
 
-// waiting reports whether this primary has yet to serve, and a replica that is ahead of it may still refuse its data.
+// waiting reports whether this restarted primary must not serve yet, because a replica with a higher offset may still
+// refuse its full sync and take over.
 func (r *restart) waiting() bool {
 	n := r.n
 	if r.served || n.now.Ms-n.detector.startedMs > compareMostMs {
@@ -76,7 +79,8 @@ func (r *restart) step() {
 	}
 }
 
-// mayTakeOver reports whether this replica has refused its primary's data, and would discard no write by replacing it.
+// mayTakeOver reports whether this replica has refused a full sync from its restarted primary, and could become the
+// primary without discarding any write.
 func (r *restart) mayTakeOver() bool {
 	n, primary := r.n, r.n.myself.primary
 	if !r.unsynced || !n.role.refusesCopy() || !primary.votes() || primary.is(wire.Failed) {
@@ -86,7 +90,8 @@ func (r *restart) mayTakeOver() bool {
 	return primary.marks.Has(wire.Unwritten) && n.now.Ms-n.stalledMs > stallMs
 }
 
-// rank counts the connected, unsynced siblings that rank ahead of this replica.
+// rank counts the other replicas of the same primary that rank ahead of this one, are connected on the bus, and have
+// not synced with the primary either.
 func (r *restart) rank() (rank int64) {
 	me := r.n.myself
 	for _, m := range me.primary.replicas {

@@ -66,7 +66,7 @@ func (w *world) restartInTime(crashed ...*machine) {
 
 const (
 	startMs   = 2000 // how long a primary waits after starting before it serves
-	compareMs = 5000 // the longest that it waits if a replica is ahead of it
+	compareMs = 5000 // the longest that a starting primary waits if a replica is ahead of it
 )
 
 func (m *machine) seesFailure() bool {
@@ -200,8 +200,8 @@ func TestAnEmptyPrimaryTakesNoWriteWhileVotesAreMissing(t *testing.T) {
 	})
 }
 
-// TestATakeoverEndsWithThePrimarysFirstWrite advances the primary's clock, so that its write pause ends during the
-// election.
+// TestATakeoverEndsWithThePrimarysFirstWrite checks that a primary that has restarted empty is not replaced once it has
+// accepted a write. The test advances the primary's clock, so that its write pause ends during the replica's election.
 func TestATakeoverEndsWithThePrimarysFirstWrite(t *testing.T) {
 	w := newCluster(t, 3, seldomPings)
 	primary := w.machines[0]
@@ -251,7 +251,8 @@ func TestALateReplicaNeedsAnOperator(t *testing.T) {
 	}
 }
 
-// TestAWriteStopsATakeoverFromARestartedPrimary keeps the news of the write from reaching the replica.
+// TestAWriteStopsATakeoverFromARestartedPrimary checks that a replica does not take over from a primary that has
+// restarted empty and since accepted a write, even if the replica has not heard of that write.
 func TestAWriteStopsATakeoverFromARestartedPrimary(t *testing.T) {
 	w := newCluster(t, 3, seldomPings)
 	primary, replica := w.machines[0], w.machines[3]
@@ -271,7 +272,8 @@ func TestAWriteStopsATakeoverFromARestartedPrimary(t *testing.T) {
 	}
 }
 
-// TestARefusalConcernsOneLifeOfThePrimary restarts the primary a second time, with writes that the replica lacks.
+// TestARefusalConcernsOneLifeOfThePrimary checks that a replica that has refused to sync from an emptied primary
+// follows it once it has restarted a second time, with writes that the replica lacks.
 func TestARefusalConcernsOneLifeOfThePrimary(t *testing.T) {
 	w, primary, replica := missRestart(t)
 	w.await("the replica has just refused", 2*retryMs, func() bool {
@@ -283,7 +285,8 @@ func TestARefusalConcernsOneLifeOfThePrimary(t *testing.T) {
 	w.await("the replica follows", 3*retryMs, func() bool { return replica.following() && replica.has(written) })
 }
 
-// TestVotersKnowWhatACutOffReplicaLacks keeps a lagging replica from hearing that it is no longer in sync.
+// TestVotersKnowWhatACutOffReplicaLacks checks that the other primaries refuse to vote for a lagging replica, even if
+// it has not heard that it is no longer in sync.
 func TestVotersKnowWhatACutOffReplicaLacks(t *testing.T) {
 	w := newCluster(t, 3, seldomPings)
 	primary, replica := w.machines[0], w.machines[3]
@@ -296,8 +299,8 @@ func TestVotersKnowWhatACutOffReplicaLacks(t *testing.T) {
 	}
 }
 
-// TestAReplicaAloneCannotDeclareACrash uses a firewall that resets and refuses the replica's connections to its
-// primary.
+// TestAReplicaAloneCannotDeclareACrash checks that a replica is not promoted when a firewall resets and refuses its
+// connections to a healthy primary, which to that replica looks like a crash.
 func TestAReplicaAloneCannotDeclareACrash(t *testing.T) {
 	w := newCluster(t, 3)
 	primary, replica := w.machines[0], w.machines[3]
@@ -326,7 +329,7 @@ func TestAPrimaryThatHasEndedIsFlaggedOnceItIsReplaced(t *testing.T) {
 func TestASaveDoesNotHideThatAReplicaLags(t *testing.T) {
 	w := newCluster(t, 3)
 	primary, replica := w.machines[0], w.machines[3]
-	// This forces a save that holds back packets.
+	// This forces a save of the nodes file, during which the primary holds back its bus packets.
 	primary.order(topology.Order{Verb: topology.AddSlots, Slots: new(topology.Slots)})
 	replica.fallBehind()
 	w.restartInTime(primary)

@@ -6,7 +6,8 @@ import (
 	"valkey/server/cluster/wire"
 )
 
-// role changes whom this node replicates, and keeps the server's replication in step with the roster.
+// role changes which primary this node replicates, and keeps the server's replication in step with the cluster state
+// (roster).
 type role struct {
 	n *Node
 
@@ -24,7 +25,8 @@ type role struct {
 // need a moment to follow it.
 const orphanedLeastMs = 5000
 
-// offset returns the replication offset that this node announces. It is 0 while the data is another shard's.
+// offset returns the replication offset that this node announces. It is 0 while the node still holds the data of
+// another shard.
 func (r *role) offset() int64 {
 	r.foreign = r.foreign && !(r.enacted() && r.n.now.Following)
 	if r.foreign {
@@ -33,16 +35,16 @@ func (r *role) offset() int64 {
 	return r.n.now.Offset
 }
 
-// enacted reports whether the server has been told to follow the primary that the roster names. That is delayed while
-// the server is busy.
+// enacted reports whether the server has been told to follow the primary that the cluster state names for this node.
+// Telling it is delayed while the server is busy.
 func (r *role) enacted() bool {
 	primary := r.n.myself.primary
 	return primary != nil && primary.id == r.followedID
 }
 
-// refusesCopy reports whether this replica has refused a full sync, to keep data that its primary has lost. The full
-// sync must have come from the process that answers on the bus: not from an earlier one, nor from another node at its
-// address.
+// refusesCopy reports whether this replica has refused a full sync, to keep data that its primary has lost. The refusal
+// counts only if the sync was offered by the process that now answers on the cluster bus: not by an earlier process,
+// nor by another node at the same address.
 func (r *role) refusesCopy() bool {
 	if !r.enacted() || r.foreign {
 		return false
@@ -73,7 +75,7 @@ func (r *role) replicate(primary *member) {
 	n.announce()
 }
 
-// observe notes when the replica begins to take data from its primary's address.
+// observe records in r.linkedMs when the replica begins to receive data from its primary's address.
 func (r *role) observe() {
 	switch now := r.n.now; {
 	case !now.Following && !now.CopyAccepted:

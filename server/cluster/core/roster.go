@@ -26,7 +26,7 @@ type member struct {
 
 	// flags never has both Primary and Replica, nor both Suspected and Failed.
 	flags wire.Flags
-	// marks are the header marks of the member's latest ping, pong or meet.
+	// marks are the header flags, unknown to Valkey, of the member's latest ping, pong or meet.
 	marks wire.Marks
 	// primary is nil unless the member is a replica whose primary is known.
 	primary *member
@@ -37,23 +37,23 @@ type member struct {
 	slots topology.Slots
 	// slotCount is the number of slots in slots.
 	slotCount int
-	// epoch is the member's config epoch. A replica's is unused; see head.
+	// epoch is the member's config epoch. For a replica, its primary's epoch is used instead; see [member.head].
 	epoch uint64
 	// offset is the replication offset that the member last announced. It is 0 for a replica without data.
 	offset int64
 	// priority breaks ties between replicas with equal offsets: the lowest is elected.
 	priority uint32
 
-	// shardSlots are the slots that the member's latest message showed for its shard. They are kept only for this
-	// primary's replicas.
+	// shardSlots are the slots that the member's latest message showed for its shard. They are kept only if the member is
+	// a replica of this node.
 	shardSlots *topology.Slots
-	// outdated are the slots that this node's shard has imported from the member's, and that the member has not been
+	// outdated are the slots that this node's shard has imported from the member's shard, and that the member has not been
 	// seen to give up yet. It is nil for none.
 	outdated *topology.Slots
 
 	// out is the link that this node dialed, and in the link that the member dialed. Each is nil or listed in bus.links.
 	out, in *link
-	// shown is the member's entry in the latest view. It is nil during a handshake.
+	// shown is the member's entry in the latest published view of the cluster's topology. It is nil during a handshake.
 	shown *topology.Node
 
 	// createdMs is when the member was added. The handshake timeout runs from then.
@@ -87,15 +87,17 @@ type member struct {
 	refusals int
 	// refusedMs is when a dial was last refused.
 	refusedMs clock.Instant
-	// toldInSync is whether this node marks the member as in sync. It is false unless the member is its replica.
+	// toldInSync is whether this node's messages tell the member that it is in sync. It is false unless the member is a
+	// replica of this node.
 	toldInSync bool
 
 	// displaced is set when another member has answered at this member's address, until this member moves or answers.
 	displaced bool
 
-	// rival is a second address from which the member's ID has arrived. It is zero unless admission is probing the first.
+	// rival is a second address from which a message with the member's ID has arrived. It is zero except while this node
+	// probes whether the member still answers at its known address.
 	rival wire.Address
-	// doubtedMs is when the probe for rival began.
+	// doubtedMs is when this node began to probe the member's known address because of a second one (see the field rival).
 	doubtedMs clock.Instant
 }
 
@@ -133,7 +135,7 @@ func byID(a, b *member) int { return strings.Compare(a.id, b.id) }
 // roster holds the members with their roles and slots: the state that is saved in the nodes file.
 type roster struct {
 	myself *member
-	// members is ordered by ID, so that a run depends only on its seed.
+	// members is ordered by ID, so that a simulation run depends only on its random seed.
 	members []*member
 	index   map[string]*member
 
@@ -147,7 +149,8 @@ type roster struct {
 
 	currentEpoch, lastVoteEpoch uint64
 
-	// changed is set when this step has changed the roster, which then needs a new view and a save.
+	// changed is set when the current step of the state machine has changed the roster. The topology must then be
+	// published again, and the nodes file saved.
 	changed bool
 }
 
@@ -217,7 +220,8 @@ func (r *roster) moveSlots(from, to *member) {
 }
 
 // vacate unassigns the slots of m, which has become a replica in another shard. Unless m had given them up, it has a
-// successor that this node has not heard from, so a vacancy is recorded to count toward the majority of an election.
+// successor that this node has not heard from. A vacancy is then recorded, so that the successor still counts as a
+// voter when an election's majority is computed.
 func (r *roster) vacate(m *member) {
 	for s := range m.slots.All() {
 		if !r.unclaimed.Has(s) {

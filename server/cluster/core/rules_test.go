@@ -184,7 +184,8 @@ func TestAMinorityElectsNobody(t *testing.T) {
 func TestAManualFailoverWaitsForTheStream(t *testing.T) {
 	w := newCluster(t, 3)
 	old, heir := w.machines[0], w.machines[3]
-	for _, behind := range []*bool{&heir.syncless, &old.lagging} { // The roles are swapped in the second round.
+	// In the second iteration old is the replica, and heir the primary.
+	for _, behind := range []*bool{&heir.syncless, &old.lagging} {
 		*behind = true
 		w.run(500)
 		heir.order(topology.Order{Verb: topology.Failover})
@@ -209,7 +210,7 @@ func TestAManualFailoverWaitsForTheLastWrite(t *testing.T) {
 	heir.fallBehind()
 	heir.order(topology.Order{Verb: topology.Failover})
 	w.run(core.TickMs)
-	heir.stream.arrived = old.data // The heir gets all that was written before its request.
+	heir.stream.arrived = old.data // The replica gets all that was written before its request.
 	old.take(1)
 	w.run(1000)
 	if !old.holds || heir.primary != old {
@@ -291,8 +292,8 @@ func TestWritersWaitUntilImportedSlotsAreSaved(t *testing.T) {
 	}
 }
 
-// TestOnlyACrashIsHurried checks that no early election replaces a primary that exits in order, or that takes no part
-// in early elections, and then restarts within the node timeout.
+// TestOnlyACrashIsHurried restarts a primary within the node timeout, after a clean exit or after a crash with crash
+// detection switched off. In neither case may an early election replace it.
 func TestOnlyACrashIsHurried(t *testing.T) {
 	for name, end := range map[string]func(*machine){
 		"an orderly exit": (*machine).exit,
@@ -342,7 +343,8 @@ func TestASplitVoteIsRepeatedAtOnce(t *testing.T) {
 	}
 }
 
-// TestADeniedStaleClaimIsRepeatedAtOnce uses a candidate that has missed its primary's latest epoch.
+// TestADeniedStaleClaimIsRepeatedAtOnce uses a candidate that has missed its primary's latest epoch, and so is denied
+// votes. It must ask again and win without waiting for its first election to time out.
 func TestADeniedStaleClaimIsRepeatedAtOnce(t *testing.T) {
 	w := newCluster(t, 3)
 	old := slices.MinFunc(w.machines[:3], func(a, b *machine) int {
@@ -393,7 +395,7 @@ func TestVotersRefuseAnEmptyReplica(t *testing.T) {
 	empty.empty()
 	empty.deafTo = full
 	w.run(2 * timeoutMs)
-	full.runScript(5 * timeoutMs) // This keeps the replica with data from standing itself.
+	full.runScript(5 * timeoutMs) // This keeps the replica with data from running for election.
 	w.machines[0].crash()
 	w.run(3 * timeoutMs)
 	if empty.primary == nil || !w.logged(w.machines[1], "it has no data") {
@@ -436,7 +438,8 @@ func TestTwoClustersDoNotJoin(t *testing.T) {
 	// Machine 6 is a primary without slots.
 	for _, pair := range [][2]int{{0, 0}, {1, 4}, {3, 3}, {6, 0}, {0, 6}, {6, 6}} {
 		w := newWorld(t, 1, layout{primaries: 3, replicas: 3, slots: 60, timeoutMs: timeoutMs})
-		w.referee.unvoted = true // Both clusters count their epochs from 0.
+		// Both clusters count their epochs from 0, so the checks that assume unique epochs must be off.
+		w.referee.unvoted = true
 		var clusters [2][]*machine
 		for i := range clusters {
 			clusters[i] = append(w.form(), w.addMachine())
@@ -502,7 +505,8 @@ func TestAForgottenNodeStaysAwayDuringItsBan(t *testing.T) {
 	}
 }
 
-// TestAReplicaCopiesNoOtherShard gives the address of a replica's primary to the primary of another shard.
+// TestAReplicaCopiesNoOtherShard restarts another shard's primary at the address of a replica's own primary. The
+// replica must not replicate from it.
 func TestAReplicaCopiesNoOtherShard(t *testing.T) {
 	w := newCluster(t, 3, func(s *core.Settings) { s.NodeTimeoutMs = 15_000 })
 	gone := w.machines[0]
@@ -553,7 +557,8 @@ func TestAnUnknownSuccessorCountsTowardTheMajority(t *testing.T) {
 	}
 }
 
-// TestAnOldPingDoesNotPinAReplicaAsAPrimary delivers a ping from before CLUSTER REPLICATE late, over the other link.
+// TestAnOldPingDoesNotPinAReplicaAsAPrimary delivers a ping that a node sent before its CLUSTER REPLICATE, late and
+// over the second link between two nodes. The next ping must restore the node's role as a replica.
 func TestAnOldPingDoesNotPinAReplicaAsAPrimary(t *testing.T) {
 	w := newCluster(t, 3)
 	late, listener := w.machines[3], w.machines[1]

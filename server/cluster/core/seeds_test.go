@@ -168,7 +168,7 @@ func (w *world) pickReplica() (replica *machine, slot int) {
 }
 
 // pickHeir is like pickReplica, but also makes the replica's siblings fall behind. It picks again if the replica
-// meanwhile migrates to a primary that the storm has left without replicas.
+// meanwhile migrates to a primary that the random faults have left without replicas.
 func (w *world) pickHeir() (heir *machine, slot int) {
 	heir, slot = w.pickReplica()
 	old := heir.primary

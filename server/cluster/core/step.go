@@ -91,7 +91,7 @@ type Now struct {
 	Acks []topology.Ack
 	// Grants are the slots that this node, as the source of atomic migrations, has allowed their targets to take.
 	Grants []topology.Grant
-	// Deciding says that an atomic move from or to this node can no longer be called off, and has not ended yet.
+	// Deciding says that an atomic slot migration from or to this node can no longer be cancelled, and has not ended yet.
 	Deciding bool
 
 	// Shard is used only if Settings.Strict is set.
@@ -111,8 +111,8 @@ type Event interface{ event() }
 type (
 	// Tick comes every TickMs.
 	Tick struct{}
-	// Poll says only that Now has changed. The shell sends it on any such change while Node.Hurried is true, when the
-	// offset has advanced by AckBytes, and when a replica has disconnected.
+	// Poll reports only that the server's state ([Now]) has changed. The shell sends it on every change while
+	// [Node.Hurried] is true, and also when the offset has advanced by AckBytes or a replica has disconnected.
 	Poll struct{}
 	// Configured brings new settings.
 	Configured struct{ Settings Settings }
@@ -203,8 +203,8 @@ type (
 	Follow struct {
 		Host string
 		Port int
-		// Moved is set if the primary is the same node as before. The replica then still refuses a full sync that would lose
-		// its data.
+		// Moved is set if the primary is the same node as before, at a new address. The replica then still refuses a full
+		// sync that would lose its data.
 		Moved bool
 	}
 	// Acknowledge makes a replica report its replication offset to its primary.

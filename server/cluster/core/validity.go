@@ -29,8 +29,8 @@ func (v *validity) recent() bool {
 	return n.now.msSince(sinceMs)-s.NodeTimeoutMs <= s.ReplPingMs+s.NodeTimeoutMs*s.ValidityFactor
 }
 
-// step updates current, and schedules a save when it changes. current requires an AOF, since nothing else restores the
-// data as it was.
+// step updates v.current, and schedules a save of the nodes file when it changes. v.current is true only with an AOF,
+// since nothing else restores the latest data after a restart.
 func (v *validity) step() {
 	n := v.n
 	if current := n.myself.primary != nil && n.settings.AppendOnly && v.recent(); current != v.current {
@@ -45,7 +45,8 @@ func (v *validity) allows() bool { return v.n.settings.ValidityFactor == 0 || v.
 // the primary did not keep running while the replica was down.
 func (v *validity) needsVouching() bool { return v.n.settings.ValidityFactor > 0 && v.restarted() }
 
-// heard runs on each message from primary. It records which of its replicas are flagged as failed while it still runs.
+// heard runs on each message from primary. It records which of primary's replicas are flagged as failed although
+// primary is still running.
 func (v *validity) heard(primary *member) {
 	for _, r := range primary.replicas {
 		r.outlived = r.is(wire.Failed)

@@ -82,7 +82,8 @@ func TestDamageAtAnyByteIsFound(t *testing.T) {
 	text := f.Format()
 	for i, was := range text {
 		damaged := [][]byte{append(text[:i:i], text[i+1:]...)}
-		if i > bytes.Index(text, []byte(" 0-3"))+2 { // Cut any earlier, the node would have no slots and so no vote to lose.
+		// A shorter prefix of the file gives the node no slots, and so no vote to lose.
+		if i > bytes.Index(text, []byte(" 0-3"))+2 {
 			damaged = append(damaged, text[:i])
 		}
 		for _, b := range []byte{was ^ 1, was ^ 0x20, 0, ' ', '\n', '7'} {
@@ -142,8 +143,8 @@ func verdict(text string) string {
 	return strings.Join(f.Warnings, "; ")
 }
 
-// TestFileOfRelease16e15aba reads a file that has checksums but no copy of lastVoteEpoch, so an operator must confirm
-// an edit of its epochs.
+// TestFileOfRelease16e15aba reads a nodes file in an older format, which has checksums but no second copy of
+// lastVoteEpoch. After an edit of its epochs, an operator must therefore confirm the edit.
 func TestFileOfRelease16e15aba(t *testing.T) {
 	text, err := os.ReadFile("testdata/16e15aba.conf")
 	if got := verdict(string(text)); err != nil || got != "" {

@@ -13,10 +13,12 @@ import (
 //
 //	vars lineSums vote:<lastVoteEpoch> lineSums <line>/<addresses>,...,<list>
 //
-// Every other line has two CRC-32s in the list: one of its words without the addresses, and one of the addresses alone.
-// The last sum covers the list before it. The copy of lastVoteEpoch reuses the variable's name because release 16e15aba
-// refuses any other variable, and reads only the last value. For the same reason, File.Current is written as
-// `lineSums current` before the list.
+// For each of the file's other lines, the list has two CRC-32s: one over the line without its addresses, and one over
+// the addresses alone. A final checksum covers the list itself.
+//
+// The copy of lastVoteEpoch is written as a further lineSums value, because release 16e15aba refuses any other
+// variable, and reads only the last value. For the same reason, File.Current is written as `lineSums current` before
+// the list.
 const sumsVariable = "lineSums"
 
 const (
@@ -24,7 +26,7 @@ const (
 	currentWord = "current"
 )
 
-// sums are the values of sumsVariable in a file.
+// sums holds what a nodes file's checksum line (see [sumsVariable]) says.
 type sums struct {
 	// line is the number of the line with the checksums, or 0 if the file has none.
 	line    int

@@ -24,8 +24,8 @@ const (
 	misfitUnavailable = "unavailable"  // A cluster refuses the command, or this form of it.
 )
 
-// misfits counts each Misfit on a node of a strict cluster that has no slot map yet. Subjects are command names and
-// database numbers, which bounds the size of the maps.
+// misfits counts the requests that would fail in a cluster (see Misfit), on a node of a strict cluster that has no slot
+// map yet. The maps stay small, since Misfit.Subject is only ever a command name or a database number.
 type misfits struct {
 	counts    map[Misfit]int64
 	databases map[int]int64
@@ -38,7 +38,8 @@ func (m *misfits) count(kind, subject string) {
 	m.counts[Misfit{kind, subject}]++
 }
 
-// note counts the misfits of a client's command. crossSlot is the error that SlotOf returned for it, if any.
+// note counts the ways in which a client's command would fail in a cluster. crossSlot is the error that SlotOf returned
+// for the command, if any.
 func (m *misfits) note(c *engine.Call, crossSlot error) {
 	if crossSlot != nil {
 		m.count(misfitCrossSlot, c.Cmd.FullName)
@@ -57,7 +58,8 @@ type MisfitCount struct {
 	Count int64
 }
 
-// Misfits returns the counts since startup or CONFIG RESETSTAT, sorted.
+// Misfits returns, sorted, the counts of requests that would fail in a cluster (see Misfit), since startup or CONFIG
+// RESETSTAT.
 func (r *Router) Misfits() (all []MisfitCount) {
 	for misfit, count := range r.misfits.counts {
 		all = append(all, MisfitCount{misfit, count})

@@ -31,8 +31,8 @@ func (r *Router) route(c *engine.Call) engine.Verdict {
 }
 
 // servesAtOnce is the variant of route for reads under the shared engine lock, so it must change neither router nor
-// client. It passes only keys in a single slot that is served here and is not migrating, and only while slot statistics
-// are off.
+// client. It returns true only if the keys are in a single slot that is served here and is not migrating, and slot
+// statistics are off.
 func (r *Router) servesAtOnce(c *engine.Call, keys []engine.KeyName) bool {
 	v, cl := r.view, c.Client
 	if len(keys) == 0 || !v.OK || c.Config.ClusterSlotStatsEnabled || cl.Route != (session.Route{}) {

@@ -28,7 +28,8 @@ type Shard interface {
 	Adopt() error
 	Create(cluster string) error
 	Claim(slots *slot.Set, version uint64) error
-	// Answer returns the slot map in reply to CLUSTER SYNCSLOTS ASK, by which the shard asker inquires about slots.
+	// Answer returns the slot map in reply to CLUSTER SYNCSLOTS ASK, which the shard named by asker has sent about the
+	// given slots.
 	Answer(asker string, slots *slot.Set) (*slotmap.Map, error)
 
 	// Status returns the shard's state for INFO.

@@ -72,8 +72,8 @@ func (r *Router) unblocked(done *observe.Completion) {
 	done.Client.Route = session.Route{}
 }
 
-// countUsage charges a command to its slot. The command's time is already in its command statistics, and the slot gets
-// the whole microseconds by which those grew, so that slot and command totals agree despite rounding.
+// countUsage adds a command's time and traffic to its slot's statistics. The slot is charged the whole microseconds by
+// which the command's total time has just grown, so that slot and command totals agree despite rounding.
 func (r *Router) countUsage(done *observe.Completion) {
 	cl, totalNs := done.Client, r.server.Metrics.Of(done.Cmd.ID).Ns
 	u := r.usageOf(cl.Route.Slot)

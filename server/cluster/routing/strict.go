@@ -67,8 +67,8 @@ func (r *Router) lacksData() bool {
 	return r.server.States.Any(state.Replica) && r.server.History.RecordText() == ""
 }
 
-// mayWait reports whether a command on slot n should wait instead of getting err: the slot is unsettled, but not yet
-// overdue.
+// mayWait reports whether a command on slot n should wait instead of getting err: this node can neither serve nor
+// redirect the slot, but that has not yet lasted too long (Strict.Overdue).
 func (r *Router) mayWait(n int, err error) bool {
 	switch s := r.strict; {
 	case !errors.Is(err, errUnsettled) && !errors.Is(err, errSlotPrepared) && !errors.Is(err, errFlushPrepared):
@@ -85,7 +85,7 @@ func (r *Router) unsettled(n int) bool {
 	return r.strict != nil && r.strict.Unsettled != nil && r.strict.Unsettled.Has(n)
 }
 
-// whyUnsettled returns the error for the unsettled slot n.
+// whyUnsettled returns the error for slot n, which this node can neither serve nor redirect.
 func (s *Strict) whyUnsettled(n int) error {
 	if s.Prepared != nil && s.Prepared.Has(n) {
 		return errSlotPrepared
@@ -94,7 +94,7 @@ func (s *Strict) whyUnsettled(n int) error {
 }
 
 // whyUnserved returns the error for a slot without an owner. In a strict cluster, a primary keeps serving its own
-// slots, so it avoids CLUSTERDOWN.
+// slots, so it replies SLOTDOWN rather than CLUSTERDOWN.
 func (r *Router) whyUnserved() error {
 	if r.strict != nil && !r.view.Myself.Slots.Empty() {
 		return errSlotUnowned
@@ -102,9 +102,9 @@ func (r *Router) whyUnserved() error {
 	return errSlotUnserved
 }
 
-// servesAsFleet reports whether c bypasses slot routing and is handled as in a fleet, where a replica serves reads and
-// answers writes with READONLY. A shard that was adopted from a fleet cannot tell Sentinel clients from cluster
-// clients. Only a write on a new connection to a replica reveals a cluster client.
+// servesAsFleet reports whether c bypasses slot routing and is handled as outside a cluster, where a replica serves
+// reads and answers writes with READONLY. A shard that was converted from a Sentinel deployment (a fleet) cannot tell
+// Sentinel clients from cluster clients. Only a write on a new connection to a replica reveals a cluster client.
 func (r *Router) servesAsFleet(c *engine.Call) bool {
 	switch cl := c.Caller(); {
 	case r.server.RoutesBySlot(cl):
@@ -117,7 +117,8 @@ func (r *Router) servesAsFleet(c *engine.Call) bool {
 }
 
 // routeKeyless returns an error for a keyless command that depends on slots and cannot run now: CLUSTER SLOTS or SHARDS
-// with a misleading view, or a flush while slots are prepared.
+// while this node's view of the cluster would mislead the client, or a flush while imported slots await their source's
+// decision (slotmap.Prepared).
 func (r *Router) routeKeyless(c *engine.Call) error {
 	s := r.strict
 	if c.Cmd.FullName == "cluster|slots" || c.Cmd.FullName == "cluster|shards" {
@@ -134,8 +135,8 @@ func (r *Router) routeKeyless(c *engine.Call) error {
 	return nil
 }
 
-// vouchForView returns an error if the view would send clients to this node although it does not serve them. The
-// clients then ask another node, which may know the new primary.
+// vouchForView returns an error if this node's view of the cluster, as CLUSTER SLOTS shows it, would send clients to
+// this node although it does not serve them. The clients then ask another node, which may know the new primary.
 func (r *Router) vouchForView() error {
 	switch {
 	case r.view.Myself.Slots.Empty() || r.server.States.Any(state.Loading):

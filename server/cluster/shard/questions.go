@@ -17,9 +17,10 @@ const (
 	// questionTimeout limits a request for another shard's map. If that shard's primary is silent, the bus may know its
 	// successor by the next attempt.
 	questionTimeout = time.Second
-	// answerBytesMax limits an answer. It fits the largest map, which has a separate run for every slot.
+	// answerBytesMax limits the reply to a request for another shard's slot map. It fits the largest map, in which every
+	// slot is a separate range.
 	answerBytesMax = 2 << 20
-	// complaintMs is the minimum interval between warnings about failed questions.
+	// complaintMs is the minimum interval between warnings about failed requests for another shard's slot map.
 	complaintMs = 30_000
 )
 
@@ -119,7 +120,8 @@ func (s *Shard) answered(q *slotmap.Question, answer slotmap.Record) {
 	}
 }
 
-// Answer implements routing.Shard.
+// Answer returns the slot map to the shard asker, which has asked about the given slots with CLUSTER SYNCSLOTS ASK. It
+// implements routing.Shard.
 func (s *Shard) Answer(asker string, slots *slot.Set) (*slotmap.Map, error) {
 	m, mark := s.rules.Answer(s.now())
 	if mark {

@@ -24,10 +24,10 @@ func (s *Shard) Write(record slotmap.Record) {
 	s.Engine.Repl.RequestAcks()
 }
 
-// mark writes an empty record, which makes every server of the in-sync set fsync its AOF.
+// mark writes a slot map record that changes nothing, which makes every server of the in-sync set fsync its AOF.
 func (s *Shard) mark() { s.Write(slotmap.Record{Shard: s.rules.Map().Shard}) }
 
-// Replay implements routing.Shard.
+// Replay applies a change of the slot map from the replication stream or the AOF. It implements routing.Shard.
 func (s *Shard) Replay(record slotmap.Record) {
 	s.rules.Replay(record)
 	s.Engine.States.Set(state.Unsharded, false) // The replayed commands that follow were executed in cluster mode.
@@ -35,7 +35,7 @@ func (s *Shard) Replay(record slotmap.Record) {
 	s.Follow()
 }
 
-// Load implements routing.Shard.
+// Load replaces the slot map with that of a snapshot that was just loaded. m may be nil. It implements routing.Shard.
 func (s *Shard) Load(m *slotmap.Map) {
 	s.rules.Load(m)
 	if m != nil {
@@ -44,7 +44,8 @@ func (s *Shard) Load(m *slotmap.Map) {
 	s.Follow()
 }
 
-// Adopt implements routing.Shard.
+// Adopt turns a primary that is not yet sharded into the first shard of a strict cluster (SLOTMAP ADOPT). It implements
+// routing.Shard.
 func (s *Shard) Adopt() error {
 	if !s.Engine.States.Any(state.Unsharded) && s.rules.Map() == nil {
 		return errHasBeenShard
@@ -52,7 +53,8 @@ func (s *Shard) Adopt() error {
 	return s.found(slotmap.Adoption(slotmap.NewShardID("", repl.NewID())))
 }
 
-// Create implements routing.Shard.
+// Create makes this empty primary a new shard of the given strict cluster, without slots (SLOTMAP CREATE). It
+// implements routing.Shard.
 func (s *Shard) Create(cluster string) error {
 	if s.rules.Map() == nil && s.Storage.Keys() > 0 {
 		return errHasKeys
@@ -60,7 +62,7 @@ func (s *Shard) Create(cluster string) error {
 	return s.found(slotmap.Record{Shard: slotmap.NewShardID(cluster, repl.NewID())})
 }
 
-// found founds the shard: it writes the first record of the slot map.
+// found makes this primary a shard of a strict cluster, by writing the first record of its slot map.
 func (s *Shard) found(first slotmap.Record) error {
 	switch err := s.mayOrder(); {
 	case s.rules.Map() != nil:
@@ -82,7 +84,7 @@ func (s *Shard) found(first slotmap.Record) error {
 	return nil
 }
 
-// Claim implements routing.Shard.
+// Claim makes this shard the owner of slots at an operator's request (SLOTMAP CLAIM). It implements routing.Shard.
 func (s *Shard) Claim(slots *slot.Set, version uint64) error {
 	m := s.rules.Map()
 	switch err := s.mayOrder(); {

@@ -10,8 +10,8 @@ import (
 	"valkey/server/cluster/topology"
 )
 
-// meetAfterMs delays meeting the replicas after a shard's first record, since they admit no node on the bus until they
-// have read it.
+// meetAfterMs delays the MEET to the replicas after a shard has written its first slot map to the replication stream,
+// since they admit no node on the cluster bus until they have read that map.
 const meetAfterMs = 20
 
 // tendReplicas sends a MEET to each replica that the bus does not know, so that a new server needs only REPLICAOF. It

@@ -36,7 +36,8 @@ type Strict interface {
 
 // Node is what a Shard needs from the server's node on the cluster bus.
 type Node interface {
-	// Poll makes the node read Shard.Standing, and publish a new view if that has changed.
+	// Poll makes the node read the shard's slot map and role ([Shard.Standing]), and publish a new cluster view if they
+	// have changed.
 	Poll()
 	Order(o topology.Order) error
 }
@@ -44,9 +45,9 @@ type Node interface {
 // Mover moves the shard's slots.
 type Mover interface {
 	Jobs() *slotjob.Jobs
-	// Review ends the jobs that a change of Shard.Terms has made impossible.
+	// Review ends the slot migrations that a change in the shard's state ([Shard.Terms]) has made impossible.
 	Review()
-	// Withdraw fails the undecided exports to shard that include any of slots.
+	// Withdraw aborts the migrations to shard that include any of slots, if this shard has not yet given their slots up.
 	Withdraw(shard string, slots *slot.Set)
 	// Withhold hides the keys of slots from clients, replacing the slots of the previous call.
 	Withhold(slots slot.Set)
@@ -75,9 +76,9 @@ type Shard struct {
 
 	seen      conditions
 	unsettled unsettled
-	// syncOwed is set when a record has reached the AOF and no fsync has been requested yet.
+	// syncOwed is set when a slot map change has reached the AOF and no fsync has been requested yet.
 	syncOwed bool
-	// meetMs is when tendReplicas runs next.
+	// meetMs is when tendReplicas next looks for replicas that the cluster bus does not know yet.
 	meetMs clock.Instant
 
 	// redirectsUntilMs is until when a former primary delays its shutdown; see DelaysExit.
@@ -87,7 +88,8 @@ type Shard struct {
 	running      sync.WaitGroup
 }
 
-// conditions is the state that the router, the bus and the mover depend on. Follow compares it to detect changes.
+// conditions is the state that command routing, the cluster bus and slot migration depend on. Follow compares it with
+// its previous value to detect changes.
 type conditions struct {
 	strictcore.Standing
 	m                    *slotmap.Map
@@ -141,7 +143,7 @@ func (s *Shard) Terms() *slotjob.Shard {
 	return t
 }
 
-// kept returns the superseded slots that still have keys.
+// kept returns the slots that still have keys here although another shard has a newer version of them.
 func (s *Shard) kept() *slot.Set {
 	kept := new(slot.Set)
 	if m := s.rules.Map(); m != nil {
@@ -154,7 +156,7 @@ func (s *Shard) kept() *slot.Set {
 	return kept
 }
 
-// now returns the inputs that every call of the rules needs. stepRules fills in the others.
+// now returns the inputs that every call of slotmap.Rules needs. stepRules fills in the remaining fields.
 func (s *Shard) now() slotmap.Now {
 	st := s.Strict.Standing()
 	return slotmap.Now{
@@ -206,8 +208,9 @@ func (s *Shard) stepRules() (nextMs clock.Instant) {
 	return due.NextMs
 }
 
-// Follow brings the bus, the mover and the router in line with the server's role and slot map. After a change of
-// either, it must run before the next command does. It does nothing during a load, which replays outdated maps.
+// Follow brings the cluster bus, slot migration and command routing in line with the server's role and slot map. After
+// the role or the map has changed, it must run before the next command does. It does nothing during a load, which
+// replays outdated maps.
 func (s *Shard) Follow() {
 	if s.Engine.States.Any(state.Loading) {
 		return
@@ -232,8 +235,9 @@ func (s *Shard) Follow() {
 	s.route()
 }
 
-// present sets whether clients see a standalone server or a cluster node, and hides the keys of prepared and superseded
-// slots. A server that has lost its map but knows other shards serves no slot, rather than all keys.
+// present sets whether clients see a standalone server or a cluster node. It also hides the keys of slots that the
+// shard holds but does not own (prepared or superseded). A server that has lost its map but knows other shards serves
+// no slot, rather than all keys.
 func (s *Shard) present(m *slotmap.Map) {
 	s.Engine.States.Set(state.Unsharded, m == nil && len(s.otherShards()) == 0)
 	s.Engine.States.Set(state.SoleShard, m != nil && m.Owned.Len() == slot.Count)

@@ -9,26 +9,28 @@ import (
 	"valkey/server/strict/barrier"
 )
 
-// settleMs is how long commands wait on an unsettled slot before they are refused. It is below the read timeout of
-// go-redis, after which that client would repeat a write.
+// settleMs is how long commands wait for a slot that the node can neither serve nor redirect, before they are refused.
+// It is below the read timeout of go-redis, after which that client would repeat a write.
 const settleMs = 2500
 
 // unsettled tracks the slots that this node can neither serve nor redirect, and how long they have been in that state.
 type unsettled struct {
 	all slot.Set
-	// overdue are the slots that have been unsettled for at least settleMs.
+	// overdue are the slots that this node could neither serve nor redirect for at least settleMs.
 	overdue slot.Set
-	// waits holds the slots that are not overdue yet, oldest first.
+	// waits holds the slots whose grace period (settleMs) has not ended yet, oldest first.
 	waits []wait
 }
 
-// wait is a group of slots that became unsettled together, and become overdue at untilMs.
+// wait is a group of slots that this node became unable to serve or redirect at the same moment. From untilMs on they
+// are overdue, and commands for them are refused.
 type wait struct {
 	slots   slot.Set
 	untilMs clock.Instant
 }
 
-// become replaces the set of unsettled slots. Slots that were already unsettled keep their deadlines.
+// become replaces the set of slots that can be neither served nor redirected. Slots that were already in it keep their
+// deadlines.
 func (u *unsettled) become(slots *slot.Set, nowMs clock.Instant) {
 	if *slots == u.all {
 		return
@@ -54,10 +56,10 @@ func (u *unsettled) expire(nowMs clock.Instant) (changed bool) {
 	return changed
 }
 
-// undecided computes which slots are unsettled, from s.seen.
+// undecided computes, from s.seen, the slots that this node can neither serve nor redirect for now.
 func (s *Shard) undecided() *slot.Set {
 	c, slots := &s.seen, new(slot.Set)
-	if c.m == nil { // The view may still show slots whose data is lost.
+	if c.m == nil { // Without a slot map, the cluster view may still show slots whose data is lost.
 		slots.Join(&c.view.Myself.Shard().Slots)
 		return slots
 	}
@@ -65,13 +67,14 @@ func (s *Shard) undecided() *slot.Set {
 	if c.comparing {
 		slots.Join(c.m.Owned)
 	}
-	if c.Tenure == 0 { // The view shows this server with slots, but the sentinels have not made it the primary.
+	if c.Tenure == 0 { // The cluster view gives this server slots, but the sentinels have not made it the primary.
 		slots.Join(&c.view.Myself.Slots)
 	}
 	return slots
 }
 
-// route passes the unsettled and prepared slots to the router.
+// route tells the router which slots this node can neither serve nor redirect (unsettled), and which it has imported
+// but does not own yet (prepared).
 func (s *Shard) route() {
 	b := barrier.Of(&s.Engine.Parts)
 	r := routing.Strict{

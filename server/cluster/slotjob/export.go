@@ -8,8 +8,8 @@ import (
 	"valkey/server/cluster/topology"
 )
 
-// claimWaitMs is the minimum time that writes stay paused after the source has granted the slots, so that the target's
-// claim can arrive over the bus.
+// claimWaitMs is the minimum time that writes stay paused after the source has granted the slots, so that the target
+// can announce over the cluster bus that it owns them.
 const claimWaitMs = 2000
 
 // Export starts the jobs that the arguments of CLUSTER MIGRATESLOTS ask for. On an error it starts none.
@@ -60,8 +60,8 @@ func (js *Jobs) advanced(j *Job, to State) {
 	}
 }
 
-// trySnapshot starts the next waiting export's snapshot. Only one runs at a time, which leaves the store's other
-// snapshot cuts for saves and full syncs.
+// trySnapshot starts the next waiting export's snapshot. Only one runs at a time, since the store supports few
+// concurrent snapshots, and saves and full syncs need the others.
 func (js *Jobs) trySnapshot() {
 	in := func(s State) int { return slices.IndexFunc(js.running, func(j *Job) bool { return j.State == s }) }
 	if next := in(WaitingToSnapshot); next >= 0 && in(Snapshotting) < 0 {
@@ -70,7 +70,8 @@ func (js *Jobs) trySnapshot() {
 	}
 }
 
-// sourceHeard handles w on the source. It reports false if the export does not expect w in its current state.
+// sourceHeard handles the target's message w on the source of a slot migration. It reports false if the job does not
+// expect w in its current state.
 func (js *Jobs) sourceHeard(j *Job, w Word) bool {
 	switch {
 	case w == RequestPause && j.State == Replicating:

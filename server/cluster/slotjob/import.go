@@ -6,7 +6,8 @@ import (
 	"valkey/internal/slot"
 )
 
-// Import begins the job that the arguments of a source's CLUSTER SYNCSLOTS ESTABLISH ask for.
+// Import starts the job that receives slots from another node. args are the arguments of that node's CLUSTER SYNCSLOTS
+// ESTABLISH.
 func (js *Jobs) Import(now Now, args [][]byte) (*Job, []Action, error) {
 	js.now = now
 	if err := now.mayBegin(); err != nil {
@@ -63,7 +64,8 @@ func (js *Jobs) targetHeard(j *Job, w Word) bool {
 		js.withhold(j, RequestPause, js.now.TimeoutMs)
 	case w == Paused && j.State == WaitingForPaused:
 		js.enter(j, FailoverRequested)
-		// Half the pause makes the target time out first, as it knows the reason.
+		// Wait for the replicas for only half of the source's pause, so that the target, which knows the reason, times out
+		// first.
 		js.withhold(j, RequestFailover, js.now.PauseMs/2)
 	case w == GrantFailover && j.State == FailoverRequested && j.deciding():
 		js.enter(j, FailoverGranted)
@@ -102,8 +104,8 @@ func (js *Jobs) reviewImport(j *Job) {
 	}
 }
 
-// abandon closes an import's connection on a server that may no longer delete the imported keys, and leaves the job
-// Tracked. The next primary deletes them and ends the job, or sends a full sync.
+// abandon closes an import's connection on a server that is no longer allowed to delete the imported keys, and from
+// then on only tracks the job. The next primary deletes the keys and ends the job, or sends a full sync.
 func (js *Jobs) abandon(j *Job) {
 	j.Tracked, j.withheld = true, withheld{}
 	js.enter(j, OccurringOnPrimary)
@@ -140,8 +142,8 @@ func (js *Jobs) untrack(jobs []*Job, s State, why string) {
 	}
 }
 
-// Finish is CLUSTER SYNCSLOTS FINISH, which ends a tracked import. It takes effect only if replayed from the primary or
-// the AOF. An unknown job is no error there, since a load has ended it already.
+// Finish handles CLUSTER SYNCSLOTS FINISH, which ends an import recorded by [Jobs.Track]. It takes effect only if
+// replayed from the primary or the AOF. An unknown job is then no error, since loading a snapshot has already ended it.
 func (js *Jobs) Finish(now Now, args [][]byte, replayed bool) ([]Action, error) {
 	js.now = now
 	f, err := parseFinish(args)

@@ -76,7 +76,8 @@ type Job struct {
 	// Name has 40 characters, and is the same at both ends.
 	Name   string
 	Export bool
-	// Source and Target are node IDs. They are empty on a node that only tracks an import.
+	// Source and Target are node IDs. They are empty if Tracked is set, that is, if the import runs on another node or ran
+	// before a restart.
 	Source, Target string
 	Ranges         []slot.Range
 	// Slots is Ranges as a set.
@@ -87,7 +88,8 @@ type Job struct {
 	State State
 	// Message is why the job failed.
 	Message string
-	// Tracked says that the import runs on another node or ran before a restart, so that this node only hides its keys.
+	// Tracked says that the import runs on another node or ran before a restart. All that this node does for it is to hide
+	// the imported keys.
 	Tracked bool
 
 	CreatedMs, UpdatedMs, AckedMs clock.Wall
@@ -103,8 +105,9 @@ type Job struct {
 	cancelling  bool
 	withheld    withheld
 
-	// record and tenure are set only in a strict cluster. record is this end's change of the slot map: the source's gives
-	// the slots away, and the target's marks them prepared. tenure is Shard.Tenure at the job's start.
+	// record and tenure are set only in a strict cluster. record is this node's change to the slot map: on the source it
+	// gives the slots away, and on the target it marks them prepared. tenure identifies the server's term as primary
+	// (Shard.Tenure) at the job's start.
 	record slotmap.Record
 	tenure uint64
 }
@@ -112,8 +115,8 @@ type Job struct {
 // Ended reports whether the job has succeeded, failed or been cancelled.
 func (j *Job) Ended() bool { return j.State == Success || j.State == Failed || j.State == Cancelled }
 
-// Streams reports whether an export forwards the writes to its slots, which it does from its snapshot until the pause.
-// Keys that expire or are evicted later are left for the target to remove by itself.
+// Streams reports whether an export forwards the writes on its slots to the target. It does from the start of its
+// snapshot until writes are paused. Keys that expire or are evicted later are left for the target to remove by itself.
 func (j *Job) Streams() bool {
 	return j.State == Snapshotting || j.State == Replicating || j.State == WaitingToPause
 }

@@ -42,7 +42,7 @@ func (js *Jobs) Running() (exports, imports bool) {
 	return exports, imports
 }
 
-// Imports returns the imports that have not ended. Their slots are hidden.
+// Imports returns the imports that have not ended. The keys of their slots are hidden from clients.
 func (js *Jobs) Imports() []*Job {
 	return slices.DeleteFunc(slices.Clone(js.running), func(j *Job) bool { return j.Export })
 }
@@ -71,7 +71,8 @@ func (js *Jobs) Grants() (grants []topology.Grant) {
 // Deciding reports whether a move can no longer be called off at this node, and has not ended yet.
 func (js *Jobs) Deciding() bool { return slices.ContainsFunc(js.running, (*Job).deciding) }
 
-// Step applies event to j. A job that has ended or is only tracked ignores it.
+// Step applies event to j. It does nothing if j has ended, or is an import that this node does not run itself
+// ([Job.Tracked]).
 func (js *Jobs) Step(now Now, j *Job, event Event) []Action {
 	js.now = now
 	if j.Ended() || j.Tracked {
@@ -195,8 +196,8 @@ func (js *Jobs) Review(now Now) []Action {
 // AllSlots is the slot argument of Flushed for a flush of all slots.
 const AllSlots = -1
 
-// Flushed fails the jobs that move slot n, whose keys are about to be deleted. Tracked imports are left for the primary
-// to end.
+// Flushed fails the jobs that move slot n, whose keys are about to be deleted. An import that this node does not run
+// itself ([Job.Tracked]) is left for the primary to end.
 func (js *Jobs) Flushed(now Now, n int) []Action {
 	js.now = now
 	for _, j := range slices.Clone(js.running) {
@@ -224,8 +225,8 @@ func (js *Jobs) enter(j *Job, s State) {
 	j.State, j.UpdatedMs = s, js.now.Wall
 }
 
-// fail ends j as failed, unless it is an export that has granted the slots. The target may own them already, so only
-// its claim or the end of the pause may release the paused writes.
+// fail ends j as failed, unless it is an export that has already allowed the target to take over the slots. The target
+// may own them by now, so the paused writes must wait until it announces that, or until the pause expires.
 func (js *Jobs) fail(j *Job, why string) {
 	switch {
 	case j.granted():

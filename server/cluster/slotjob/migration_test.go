@@ -119,8 +119,9 @@ func (e *end) disturb(r *rand.Rand) {
 	}
 }
 
-// TestOneWriterAtATime disturbs migrations at random. Words and the claim arrive within the pause, so the source must
-// never accept writes to slots that the target has taken, and both ends must agree on the outcome.
+// TestOneWriterAtATime disturbs migrations at random. The SYNCSLOTS messages and the news of the slots' new owner
+// arrive while writes are paused, so the source must never accept writes to slots that the target has taken, and both
+// nodes must agree on the outcome.
 func TestOneWriterAtATime(t *testing.T) {
 	outcomes := map[slotjob.State]int{}
 	for seed := range uint64(500) {
@@ -225,7 +226,8 @@ func TestPromotionFailsATrackedImport(t *testing.T) {
 	}
 }
 
-// TestTheTargetWaitsForItsReplicas ends the snapshot with the target's replication offset at 10.
+// TestTheTargetWaitsForItsReplicas checks that a migration's target asks the source to pause only once its promotable
+// replicas have the imported snapshot, which ends at offset 10.
 func TestTheTargetWaitsForItsReplicas(t *testing.T) {
 	a, b := &topology.Node{ID: "a", Offset: 1}, &topology.Node{ID: "b", Offset: 1}
 	failed, syncing := &topology.Node{ID: "f", Offset: 1, Failed: true}, &topology.Node{ID: "s"}

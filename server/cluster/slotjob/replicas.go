@@ -7,14 +7,14 @@ import (
 	"valkey/server/cluster/topology"
 )
 
-// withheld is a word whose sending is delayed. The target delays its requests until its replicas have all that it has
-// received: the source drops the keys right after the transfer, so they must survive a loss of the target. In a strict
-// cluster, both ends instead wait for their in-sync set to fsync a record.
+// withheld is a CLUSTER SYNCSLOTS subcommand whose sending is delayed. The migration's target delays its requests until
+// its replicas have all that it has received: the source drops the keys right after the transfer, so they must survive
+// a loss of the target. In a strict cluster, both ends instead wait for their in-sync set to fsync a slot map change.
 type withheld struct {
-	// word is empty if nothing is delayed.
+	// word is the CLUSTER SYNCSLOTS subcommand whose sending is delayed, or empty if there is none.
 	word   Word
 	offset int64
-	// untilMs is when the job fails if the word is still delayed.
+	// untilMs is when the job fails if the subcommand in word has still not been sent.
 	untilMs clock.Instant
 }
 
@@ -26,13 +26,14 @@ func (js *Jobs) withhold(j *Job, w Word, forMs int64) {
 	}
 }
 
-// Withholds reports whether a job is delaying a word until this node's replicas catch up. If so, Release must be called
-// after each acknowledgement.
+// Withholds reports whether a job is delaying a CLUSTER SYNCSLOTS subcommand until this node's replicas catch up. If
+// so, Release must be called after each acknowledgement.
 func (js *Jobs) Withholds() bool {
 	return slices.ContainsFunc(js.running, func(j *Job) bool { return j.withheld.word != "" })
 }
 
-// Release sends the delayed words whose wait for the replicas is over, and fails the jobs that have waited too long.
+// Release sends the delayed CLUSTER SYNCSLOTS subcommands whose wait for the replicas is over, and fails the jobs that
+// have waited too long.
 func (js *Jobs) Release(now Now) []Action {
 	js.now = now
 	for _, j := range slices.Clone(js.running) {

@@ -9,7 +9,7 @@ import (
 // TickMs is how often the rules expect Tick while a job runs.
 const TickMs = 100
 
-// Now is the input to every call of the rules: the current time, and the node's state and settings.
+// Now is the input to every call of the job state machine: the current time, and the node's state and settings.
 type Now struct {
 	Ms clock.Instant
 	// Wall is used for the timestamps that a job reports.
@@ -22,16 +22,17 @@ type Now struct {
 	Offset int64
 	// Acks are the offsets that this node's replicas have acknowledged.
 	Acks []topology.Ack
-	// Yielding says that a failover or a shutdown of this primary is under way, so that no move may be decided.
+	// Yielding says that a failover or a shutdown of this primary is under way, so that no slots may change owner.
 	Yielding bool
 
 	// TimeoutMs is how long the other end may be silent.
 	TimeoutMs int64
-	// PauseMs is the longest that writes stay paused before the slots are granted.
+	// PauseMs is the longest that the source pauses writes before it lets the target take over the slots.
 	PauseMs int64
-	// BacklogBytesMax is the largest export backlog at which writes may be paused. Negative means no limit.
+	// BacklogBytesMax is the most bytes by which an export may lag when writes are paused to finish it. Negative means no
+	// limit.
 	BacklogBytesMax int64
-	// LogMax is the number of listed jobs above which ended ones are dropped.
+	// LogMax is how many jobs may be listed before ended ones are dropped.
 	LogMax int
 
 	Faults
@@ -63,11 +64,11 @@ type (
 	Lagging struct{ Bytes int64 }
 	// Received says that data has arrived from the source, which shows that it is alive.
 	Received struct{}
-	// Heard is a word from the other end.
+	// Heard says that a CLUSTER SYNCSLOTS subcommand has arrived from the other end.
 	Heard struct{ Word Word }
 	// Closed says that the connection has ended.
 	Closed struct{}
-	// Broken fails a job because of an error in the shell, such as a failed dial.
+	// Broken fails a job because of an error outside the state machine, such as a failed dial.
 	Broken struct{ Why string }
 )
 
@@ -80,16 +81,16 @@ func (Heard) event()             {}
 func (Closed) event()            {}
 func (Broken) event()            {}
 
-// Action is something that the shell has to do for a job, in the order given.
+// Action is something that the state machine's caller has to do for a job, in the order given.
 type Action struct {
 	Verb Verb
 	Job  *Job
-	// Word is the word for Send.
+	// Word is the CLUSTER SYNCSLOTS subcommand to send, if Verb is Send.
 	Word Word
 	// Text is the log line for Note and Warn.
 	Text string
 
-	// Record is the change of the slot map for Write.
+	// Record is the change to the slot map, if Verb is Write.
 	Record slotmap.Record
 }
 
@@ -99,14 +100,14 @@ type Verb uint8
 // The verbs.
 const (
 	Dial        Verb = iota + 1 // connect to the target and establish the job
-	Send                        // send Word, after the writes queued so far
+	Send                        // send Action.Word, after the writes queued so far
 	Snapshot                    // snapshot the slots now and send their keys
 	HangUp                      // close the connection
 	DropKeys                    // delete the keys of Job.Unclaimed, on its replicas too
 	Announce                    // tell the replicas and the append-only file that an import has begun, or how it has ended
 	AskReplicas                 // ask the replicas to acknowledge their offsets
 	TakeOver                    // claim the slots in a new epoch
-	Write                       // add a record to the shard's map
+	Write                       // add Action.Record to the shard's slot map
 	Note                        // log a line
 	Warn                        // log a warning
 )

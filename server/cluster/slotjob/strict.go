@@ -7,10 +7,10 @@ import (
 	"valkey/server/cluster/slotmap"
 )
 
-// This file has what differs in a strict cluster. The protocol's words are the same, but the sender precedes each of
-// the last three with a record in its slot map, and waits until its whole in-sync set has fsynced that record. No
-// timeout and no epoch decides ownership, so a job may fail at any moment: slotmap.Rules settles whatever it leaves
-// undecided.
+// This file has what differs in a strict cluster. The CLUSTER SYNCSLOTS subcommands are the same, but before each of
+// the last three the sender records a change in its slot map, and waits until its whole in-sync set has fsynced that
+// record. No timeout and no epoch decides ownership, so a job may fail at any moment: slotmap.Rules settles whatever it
+// leaves undecided.
 
 // Shard is the state of the server's shard in a strict cluster.
 type Shard struct {
@@ -24,7 +24,8 @@ type Shard struct {
 	Synced bool
 	// Lagging is the address of a server that keeps Synced false, if one is known.
 	Lagging string
-	// Kept are the superseded slots that still have keys.
+	// Kept holds the slots that still have keys here although another shard has a newer version of them (superseded
+	// slots).
 	Kept *slot.Set
 }
 
@@ -45,7 +46,7 @@ func mayBeginInShard(s *Shard) error {
 	return nil
 }
 
-// offer checks the target of export j, and sets j.record to the record that will give the slots away.
+// offer checks the target of export j, and sets j.record to the slot map change that will give the slots away.
 func (js *Jobs) offer(j *Job) error {
 	s, target := js.now.Shard, js.now.View.Node(j.Target)
 	if target.Replica || target.ShardID == s.Map.Shard || !slotmap.IsShardID(target.ShardID) {
@@ -59,7 +60,8 @@ func (js *Jobs) offer(j *Job) error {
 	return nil
 }
 
-// accept checks the source's offer in j.record, and replaces it with the record that will mark the slots as prepared.
+// accept checks the slots that the migration's source offers in j.record. It replaces that offer with the slot map
+// change that will mark those slots as prepared for import.
 func (js *Jobs) accept(j *Job) error {
 	s, slots := js.now.Shard, slot.SetOf(j.Ranges...)
 	switch {
@@ -77,14 +79,15 @@ func (js *Jobs) accept(j *Job) error {
 		return err
 	}
 	j.record, j.tenure = prepared, s.Tenure
-	if slots.Meets(s.Map.Superseded) { // Clear that state, as the keys that arrive from now on belong to the job.
+	// Clear the Superseded state (stale keys kept hidden), as the keys that arrive from now on belong to the job.
+	if slots.Meets(s.Map.Superseded) {
 		js.act(Action{Verb: Write, Job: j, Record: s.Map.Vacate(slots)})
 	}
 	return nil
 }
 
-// recordAndSay writes record to the slot map, and delays w until the in-sync set has fsynced it, for at most forMs. It
-// fails the job if the server may not write.
+// recordAndSay writes record to the slot map, and sends the SYNCSLOTS subcommand w once the in-sync set has fsynced the
+// record. It waits at most forMs for that. It fails the job if the server may not write.
 func (js *Jobs) recordAndSay(j *Job, record slotmap.Record, w Word, forMs int64) {
 	if !js.now.Shard.MayRecord {
 		js.fail(j, whyYielding)
@@ -94,16 +97,17 @@ func (js *Jobs) recordAndSay(j *Job, record slotmap.Record, w Word, forMs int64)
 	js.act(Action{Verb: Write, Job: j, Record: record})
 }
 
-// trySourceDisks delays an export's pause until the in-sync set has fsynced an empty record. A server whose disk is
-// full then fails the move early. After the decision, a full disk would leave the slots unserved.
+// trySourceDisks delays an export's pause until the in-sync set has fsynced an empty slot map record. A server whose
+// disk is full thus fails the move early. Once the slots have been given away, a full disk would leave them unserved.
 func (js *Jobs) trySourceDisks(j *Job) {
 	if js.now.Shard != nil {
 		js.recordAndSay(j, slotmap.Record{Shard: j.record.Shard}, Paused, js.now.TimeoutMs)
 	}
 }
 
-// targetHeardInShard is targetHeard in a strict cluster. Its first record is empty, and only makes the in-sync set
-// fsync the imported keys before the source pauses writes.
+// targetHeardInShard handles the SYNCSLOTS subcommand w on the migration's target, in a strict cluster. The first slot
+// map record that it writes is empty, and only makes the in-sync set fsync the imported keys before the source pauses
+// writes.
 func (js *Jobs) targetHeardInShard(j *Job, w Word) bool {
 	switch {
 	case w == SnapshotEOF && j.State == ReceivingSnapshot:
@@ -121,8 +125,8 @@ func (js *Jobs) targetHeardInShard(j *Job, w Word) bool {
 	return true
 }
 
-// complete makes the target the owner. It waits for no fsync: if the record is lost, the source's map still has the
-// outcome.
+// complete makes the migration's target the owner of the slots. It does not wait for that slot map change to be
+// fsynced: if the change is lost, the source's map still has the outcome.
 func (js *Jobs) complete(j *Job) {
 	if s := js.now.Shard; !s.MayRecord || !s.Map.Has(j.record) {
 		js.fail(j, whyYielding)
@@ -132,8 +136,8 @@ func (js *Jobs) complete(j *Job) {
 	js.act(Action{Verb: Write, Job: j, Record: j.record.Completion()})
 }
 
-// give decides an export, by recording that the slots are given away. Paused writers are redirected at once, and wait
-// at the target until it gets GrantFailover.
+// give commits an export, by recording in the slot map that the slots are given away. Paused writers are redirected at
+// once, and wait at the target until it gets GrantFailover.
 func (js *Jobs) give(j *Job) {
 	if s := js.now.Shard; !s.MayRecord || !s.Map.MayGive(j.record) {
 		js.fail(j, whyYielding)
@@ -144,7 +148,8 @@ func (js *Jobs) give(j *Job) {
 	js.recordAndSay(j, j.record, GrantFailover, js.now.TimeoutMs)
 }
 
-// releaseInShard is release in a strict cluster, where a delayed word waits for the in-sync set to fsync a record.
+// releaseInShard is the strict-cluster case of release: it sends j's delayed SYNCSLOTS subcommand once the in-sync set
+// has fsynced the slot map change, or fails j if that takes too long.
 func (js *Jobs) releaseInShard(j *Job) {
 	s, w := js.now.Shard, j.withheld
 	switch {
@@ -193,8 +198,8 @@ func (js *Jobs) reviewInShard(j *Job) {
 	}
 }
 
-// Withdraw fails the undecided exports to shard that include any of slots. That shard is about to be told that it was
-// not given them, which must stay true.
+// Withdraw fails the exports to shard that include any of slots and are not committed yet. That shard is about to be
+// told that it was not given those slots, which must stay true.
 func (js *Jobs) Withdraw(now Now, shard string, slots *slot.Set) []Action {
 	js.now = now
 	for _, j := range slices.Clone(js.running) {
@@ -230,7 +235,7 @@ func (j *Job) Request() []string {
 }
 
 // Unclaimed returns the slots of an import whose keys may be deleted with the job: those that this node does not own,
-// and has not recorded as prepared or superseded.
+// and that its slot map does not list as Prepared or Superseded.
 func (j *Job) Unclaimed(now Now) *slot.Set {
 	kept := now.View.Myself.Slots
 	if s := now.Shard; s != nil && s.Map != nil {

@@ -9,7 +9,7 @@ import (
 type storm struct {
 	// perStep is the probability that a fault follows each step of a move.
 	perStep float64
-	// late is the share of messages that are delayed by up to a second.
+	// late is the fraction of messages that are delayed by up to a second.
 	late float64
 
 	restored bool
@@ -70,7 +70,8 @@ func (sh *shard) powerOff(forMs int64) {
 	}
 }
 
-// rage moves slots under faults. In a third of the seeds, one shard is then restored from disks saved partway through.
+// rage runs slot moves while it injects faults. For a third of the seeds, it then restores one shard from copies of its
+// disks that were taken partway through.
 func (w *world) rage() {
 	w.perStep, w.late = pick(w, []float64{0.03, 0.1, 0.3}), pick(w, []float64{0, 0.02, 0.1})
 	victim := pick(w, w.shards)
@@ -87,13 +88,14 @@ func (w *world) rage() {
 	w.perStep, w.late = 0, 0
 	if w.chance(1.0 / 3) {
 		w.awaitRest()
-		// Let the last faults and late messages end, since a restored shard does not wait for a silent one.
+		// Let the last faults and late messages end, since a restored shard does not wait for a shard that fails to answer.
 		w.run(2000, never)
 		w.restore(victim, disks)
 	}
 }
 
-// preparing says for each slot whether the shard has it prepared, so that its source may be about to drop the keys.
+// preparing reports for each slot whether the shard's import of it has reached the prepared stage, in which the source
+// shard may be about to drop the keys.
 func (sh *shard) preparing() []bool {
 	prepared := make([]bool, modelSlots)
 	for n := range sh.primary.rules.Map().Prepared.All() {

@@ -11,7 +11,8 @@ const (
 	// CompareMs is how long a primary whose data may have been rolled back waits for the other shards' maps before it
 	// serves. A silent shard may be gone for good, and must not keep this one down.
 	CompareMs = 5000
-	// disputeRestMs is how long after a shard's answer new disputes with that shard are ignored.
+	// disputeRestMs is how long after a shard has sent its slot map it is not asked again merely because it claims one of
+	// this shard's slots; see [Rules.Dispute].
 	disputeRestMs = 1000
 	// The pause before a question is repeated doubles from retryLeastMs to retryMostMs.
 	retryLeastMs = 2
@@ -21,20 +22,24 @@ const (
 // Question asks the primary of another shard for its map.
 type Question struct {
 	Shard string
-	// prepared holds the runs that this shard has prepared from Shard, and whose import has lost its connection.
+	// prepared holds the slot ranges that this shard has copied from Shard but does not own yet, and whose import has lost
+	// its connection.
 	prepared []Run
 }
 
-// Slots returns the slots whose moves the other shard must end before it answers.
+// Slots returns the slots that this shard has imported from the other shard but does not own yet. The other shard must
+// end their moves before it answers.
 func (q *Question) Slots() *slot.Set { return Record{Runs: q.prepared}.Slots(Prepared) }
 
-// inquiries decides when a primary asks other shards for their maps. It has at most one question open per shard, and
-// accepts only the answer to that one. Otherwise a late "not given" could be applied to a later move of the same slots.
+// inquiries decides when a primary asks other shards for their slot maps. It has at most one question open per shard,
+// and accepts only the answer to that one. Otherwise a late answer that the shard has not given up some slots could be
+// applied to a later move of the same slots.
 type inquiries struct {
 	with []*inquiry
 
 	comparing bool
-	// compareUntilMs is the deadline of the comparison. It is 0 until the server is able to act on an answer.
+	// compareUntilMs is the deadline for checking this shard's slot map against the other shards' maps. It is 0 until the
+	// server is able to act on an answer.
 	compareUntilMs clock.Instant
 }
 
@@ -43,7 +48,7 @@ type inquiry struct {
 	shard    string
 	open     *Question
 	disputed bool
-	// answeredMs is when the shard last answered. It is 0 if it has not answered in this tenure.
+	// answeredMs is when the shard last answered. It is 0 if it has not answered since this server became the primary.
 	answeredMs clock.Instant
 	// retryMs is the earliest time for the next question.
 	retryMs clock.Instant
@@ -63,7 +68,8 @@ func (is *inquiries) idle() bool {
 	return !is.comparing && !slices.ContainsFunc(is.with, func(i *inquiry) bool { return i.disputed })
 }
 
-// step returns the questions that are due, and the shards that a comparison has given up on.
+// step returns the requests for other shards' slot maps that are due, and the silent shards that the check of this
+// shard's map against theirs has stopped waiting for.
 func (is *inquiries) step(now Now, m *Map) (due Due) {
 	var uncompared []string
 	uncompared, due.Silent = is.compare(now)
@@ -89,8 +95,9 @@ func (is *inquiries) step(now Now, m *Map) (due Due) {
 	return due
 }
 
-// compare returns the shards whose answers the comparison of maps still awaits. Once all have answered or CompareMs has
-// passed, it ends the comparison, and returns the shards that stayed silent.
+// compare tracks the check of this shard's slot map against the other shards' maps, and returns the shards whose
+// answers are still awaited. Once all have answered or CompareMs has passed, it ends the check, and returns the shards
+// that stayed silent.
 func (is *inquiries) compare(now Now) (awaited, silent []string) {
 	if !is.comparing {
 		return nil, nil
@@ -113,21 +120,21 @@ func (is *inquiries) compare(now Now) (awaited, silent []string) {
 	return nil, awaited
 }
 
-// answered closes q, and reports whether it was the open question to its shard.
+// answered marks the question q as answered, and reports whether it was the one still awaiting its shard's answer.
 func (is *inquiries) answered(nowMs clock.Instant, q *Question) bool {
 	i := is.of(q.Shard)
 	if i.open != q {
 		return false
 	}
 	*i = inquiry{shard: i.shard, answeredMs: nowMs}
-	if len(q.prepared) > 0 { // The answer may leave the runs prepared, so pause before asking again.
+	if len(q.prepared) > 0 { // The answer may leave these slot imports unfinished, so pause before asking again.
 		i.retryMs = nowMs + retryMostMs
 	}
 	return true
 }
 
-// compareAgain makes a running comparison ask all shards again, other than except. Their answers were checked before
-// this shard owned the slots that it has just gained.
+// compareAgain is called when this shard gains slots. If its slot map is still being checked against the other shards'
+// maps, it asks all shards but except again, since their answers were checked before it owned those slots.
 func (is *inquiries) compareAgain(except string) {
 	for _, i := range is.with {
 		if is.comparing && i.shard != except {

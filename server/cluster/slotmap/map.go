@@ -9,8 +9,8 @@
 //	decided      given 4 to T   prepared 4 from S
 //	ended        given 4 to T   owned 4
 //
-// Each shard writes its line only once all members of the other have the line above on their disks. Package slotjob
-// does that while the move's connection lasts. After any interruption, [Rules] has T ask S for its map.
+// A shard moves on to a row of this table only once the other shard's whole in-sync set has the row above on disk.
+// Package slotjob does that while the move's connection lasts. After any interruption, [Rules] has T ask S for its map.
 //
 // Start reading at map.go, then rules.go. ../shard/DESIGN.md has the reasons.
 package slotmap
@@ -25,7 +25,7 @@ import (
 // State is a shard's relation to a slot.
 type State uint8
 
-// The states.
+// The states of a slot in a shard's map.
 const (
 	Absent     State = iota // The shard has no keys of the slot.
 	Owned                   // The shard serves the slot.
@@ -41,8 +41,8 @@ type Entry struct {
 	Peer    string // Peer is the ID of another shard, or empty in the states Absent and Owned.
 }
 
-// reached returns the highest version that the entry proves the slot to have had. A prepared version does not count,
-// since its move may never be decided.
+// reached returns the highest version that the entry proves the slot to have had. The version of a [Prepared] entry
+// does not count, since the source shard may never give the slot up.
 func (e Entry) reached() uint64 {
 	if e.State == Prepared {
 		return e.Version - 1
@@ -56,8 +56,8 @@ type Run struct {
 	Entry
 }
 
-// Record is a change of a shard's map. A record without runs changes nothing, but still makes the shard's servers
-// fsync.
+// Record is a change of a shard's slot map. A record with no Runs (slot ranges) changes nothing, but still makes the
+// shard's servers fsync.
 type Record struct {
 	Shard string
 	Runs  []Run // Runs ascend and do not overlap.
@@ -83,13 +83,13 @@ func (r Record) Slots(states ...State) *slot.Set {
 	return slot.SetOf(ranges...)
 }
 
-// Dropped returns the slots whose keys must be deleted together with the record. Nothing else deletes the keys of a
+// Dropped returns the slots whose keys must be deleted when the record is applied. Nothing else deletes the keys of a
 // slot that the map holds.
 func (r Record) Dropped() *slot.Set { return r.Slots(Given, Absent) }
 
 // Map has an entry for every slot. It is immutable.
 type Map struct {
-	// The runs of Record cover all slots.
+	// Record has an entry for every slot, stored as ranges (runs).
 	Record
 
 	Owned, Prepared, Superseded *slot.Set
@@ -179,16 +179,18 @@ func (m *Map) since(earlier *Map) Record {
 	return change
 }
 
-// Adoption returns the first record of a fleet that becomes a cluster's only shard. It owns all slots at version 0,
-// which no other record does.
+// Adoption returns the first slot map record of a standalone fleet that becomes a cluster's only shard. The record
+// gives the shard all slots at version 0, a version that no other record uses for an owned slot.
 func Adoption(shard string) Record {
 	return Record{shard, []Run{{allSlots, Entry{State: Owned}}}}
 }
 
-// Adopted reports whether the map is unchanged since Adoption, so that the shard has all of its cluster's keys.
+// Adopted reports whether the map is unchanged since a standalone fleet became the cluster's only shard (see
+// [Adoption]), so that the shard has all of the cluster's keys.
 func (m *Map) Adopted() bool { return len(m.Runs) == 1 && m.Runs[0].Entry == Entry{State: Owned} }
 
-// Claim returns the record by which an operator makes the shard the owner of slots, whatever other shards say.
+// Claim returns the change to the map by which an operator makes the shard the owner of slots, whatever other shards
+// say.
 func (m *Map) Claim(slots *slot.Set, version uint64) (Record, error) {
 	claim := Record{Shard: m.Shard}
 	for _, r := range slots.Ranges() {

@@ -121,7 +121,8 @@ func newPrimary(t *testing.T, text string, inherited bool) *primary {
 	return p
 }
 
-// hear answers the question in asked that went to the shard named in text, and writes the resulting record.
+// hear delivers text, another shard's record, as the answer to the question in asked that was sent to that shard. It
+// writes and returns the resulting change of p's slot map, or returns "" if there is none.
 func (p *primary) hear(t *testing.T, asked []*slotmap.Question, text string) string {
 	t.Helper()
 	answer := record(t, text)

@@ -2,7 +2,8 @@ package slotmap
 
 import "valkey/internal/slot"
 
-// Offer returns the record that would give slots to another shard. It reports false unless the map owns them all.
+// Offer returns the slot map change that would give slots to the shard target. It reports false unless this shard owns
+// them all.
 func (m *Map) Offer(slots *slot.Set, target string) (offer Record, ok bool) {
 	offer.Shard = m.Shard
 	for _, r := range slots.Ranges() {
@@ -26,8 +27,8 @@ func (m *Map) MayGive(offer Record) bool {
 	return true
 }
 
-// Prepare returns the record by which the target of offer states that it has all the keys. An error is the reply for
-// the source.
+// Prepare returns the slot map change by which this shard, the target of offer, states that it has all keys of the
+// offered slots. An error is to be sent to the source shard as the reply.
 func (m *Map) Prepare(offer Record) (Record, error) {
 	if ClusterOf(offer.Shard) != ClusterOf(m.Shard) {
 		return Record{}, errOtherCluster
@@ -47,7 +48,8 @@ func (m *Map) Prepare(offer Record) (Record, error) {
 	return prepared, nil
 }
 
-// Vacate returns the record that turns the superseded slots among slots into absent ones. They must have no keys.
+// Vacate returns the map change that turns those of slots that another shard has taken over (Superseded) into Absent
+// ones. Their keys must have been deleted.
 func (m *Map) Vacate(slots *slot.Set) Record {
 	vacant := Record{Shard: m.Shard}
 	for _, r := range slots.Ranges() {
@@ -60,7 +62,8 @@ func (m *Map) Vacate(slots *slot.Set) Record {
 	return vacant
 }
 
-// Completion turns a record from Prepare into the record that makes its slots owned, once the source has given them.
+// Completion turns a slot map change from Prepare into the change that makes this shard the owner of its slots. It
+// applies once the source shard has given them up.
 func (r Record) Completion() Record {
 	owned := Record{Shard: r.Shard}
 	for _, run := range r.Runs {
@@ -69,8 +72,9 @@ func (r Record) Completion() Record {
 	return owned
 }
 
-// settled resolves the prepared runs in asked by the map of their source, and returns the resulting map. The source has
-// ended any move of those runs before answering, so its answer is final.
+// settled decides the outcome of unfinished imports, and returns the resulting map. asked holds their slot ranges, in
+// state Prepared, and source is the exporting shard's map. That shard has ended any move of those slots before
+// answering, so its answer is final.
 func (m *Map) settled(asked []Run, source *Map) *Map {
 	var unchanged []Run
 	for run, own := range m.beside(asked) {
@@ -93,7 +97,7 @@ func (m *Map) settled(asked []Run, source *Map) *Map {
 }
 
 // compared returns m without the slots for which other has a newer version. That happens only if this shard's data was
-// rolled back, or if slots have stayed prepared for long.
+// rolled back, or if an import has stayed unfinished (Prepared) for long.
 func (m *Map) compared(other *Map) *Map {
 	lost := Record{Shard: m.Shard}
 	for run, theirs := range other.beside(m.Runs) {

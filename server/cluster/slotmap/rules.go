@@ -15,7 +15,7 @@ type Now struct {
 	// Inherited is set if this process was in the previous primary's in-sync set, so that its data cannot have been rolled
 	// back.
 	Inherited bool
-	// Set is the number of the in-sync set that the server leads.
+	// Set is the number of the in-sync set of which this server is the primary.
 	Set syncset.Number
 	// MayRecord is set if the server leads an in-sync set, and nothing keeps it from writing.
 	MayRecord bool
@@ -33,7 +33,7 @@ type Now struct {
 }
 
 // mayDecide reports whether the server may act on other shards' answers. A server without the lease may have been
-// replaced, and its records would only make its data diverge from its successor's.
+// replaced, and any slot map change would only make its data diverge from its successor's.
 func (now *Now) mayDecide() bool { return now.MayRecord && now.Serves }
 
 // Rules keeps the slot map of one server. On a primary it also decides when the map is durable enough to be shown to
@@ -41,28 +41,29 @@ func (now *Now) mayDecide() bool { return now.MayRecord && now.Serves }
 type Rules struct {
 	m *Map
 
-	// The fields below are reset whenever the tenure changes.
+	// The fields below are reset whenever a term as primary (Now.Tenure) begins or ends.
 	tenure    uint64
 	tail      tail
 	inquiries inquiries
 }
 
-// tail tracks the tenure's last record on its way to the disks of the in-sync set.
+// tail tracks this primary's latest slot map change on its way to the disks of the in-sync set.
 type tail struct {
 	stage stage
-	// end is the replication offset at which the record ends.
+	// end is the replication offset at which the slot map change ends.
 	end int64
-	// set is the in-sync set under which the record was written.
+	// set is the in-sync set under which the slot map change was written.
 	set syncset.Number
 }
 
 type stage uint8
 
 const (
-	// unwritten means that the tenure has no record yet. The map may not be shown to other shards: after a power cut, a
-	// former primary's disk could bring back a record that this server has never had.
+	// unwritten means that this server has written no slot map record since it became the primary. The map may not be
+	// shown to other shards yet: after a power cut, a former primary's disk could bring back a record that this server has
+	// never had.
 	unwritten stage = iota
-	appended        // The record may still be buffered with a running command's effects, so its end offset is unknown.
+	appended        // The change may still be buffered by a running command, so its end offset is unknown.
 	placed
 	synced
 )
@@ -73,7 +74,7 @@ func (r *Rules) Map() *Map { return r.m }
 // Load replaces the map with that of newly loaded data. m may be nil.
 func (r *Rules) Load(m *Map) { r.m = m }
 
-// Replay applies a record of the primary's stream or of the append-only file.
+// Replay applies a slot map change read from the primary's stream or from the append-only file.
 func (r *Rules) Replay(record Record) { r.m = r.m.Apply(record) }
 
 // Write applies record to the map. The caller adds it to the replication stream, and deletes the keys of
@@ -84,8 +85,8 @@ func (r *Rules) Write(now Now, record Record) {
 	r.tail = tail{stage: appended, set: now.Set}
 }
 
-// follow resets the per-tenure state if the tenure has changed. A primary whose data may have been rolled back starts
-// by comparing its map with the other shards'.
+// follow resets the state that belongs to one term as primary (a tenure), if that term has changed. A primary whose
+// data may have been rolled back starts by comparing its map with the other shards'.
 func (r *Rules) follow(now Now) {
 	if now.Tenure == r.tenure {
 		return
@@ -99,8 +100,8 @@ func (r *Rules) Synced(now Now) bool {
 	return now.Tenure == r.tenure && r.tail.stage == synced
 }
 
-// Syncing reports whether a record has yet to be fsynced by the whole in-sync set. end is the record's end offset, or 0
-// if that is not known yet.
+// Syncing reports whether a slot map change has yet to be fsynced by the whole in-sync set. end is the replication
+// offset at which the change ends, or 0 if that is not known yet.
 func (r *Rules) Syncing() (end int64, waits bool) {
 	return r.tail.end, r.tail.stage == appended || r.tail.stage == placed
 }
@@ -112,7 +113,7 @@ func (r *Rules) Comparing(now Now) bool {
 	return r.inquiries.comparing
 }
 
-// Idle reports whether Step has nothing to do until the tenure or the map changes.
+// Idle reports whether Step has nothing to do until the map changes, or a term as primary (Now.Tenure) begins or ends.
 func (r *Rules) Idle() bool {
 	_, syncing := r.Syncing()
 	return r.m == nil || r.tenure == 0 || !syncing && r.inquiries.idle() && r.m.Prepared.Empty()
@@ -120,18 +121,20 @@ func (r *Rules) Idle() bool {
 
 // Due is what Step asks of the caller.
 type Due struct {
-	// Mark tells the caller to write a record without runs, which makes the in-sync set fsync.
+	// Mark tells the caller to write an empty [Record] to the replication stream, which makes the in-sync set fsync.
 	Mark bool
-	// Questions are to be sent. For each, the caller later calls Answered or Failed.
+	// Questions are requests for other shards' maps, which the caller must send. For each, it later calls Answered or
+	// Failed.
 	Questions []*Question
 	// Silent lists the shards that had not answered when the comparison of maps timed out.
 	Silent []string
 
-	// NextMs is when Step must run again to repeat a question, or 0.
+	// NextMs is when Step must run again to repeat a request for another shard's map, or 0.
 	NextMs clock.Instant
 }
 
-// Step tracks the last record's progress, and returns the work that is due. It must be called between commands.
+// Step tracks how far the latest slot map change is from being fsynced, and returns the work that is due. It must be
+// called between commands.
 func (r *Rules) Step(now Now) (due Due) {
 	r.follow(now)
 	if r.m == nil || r.tenure == 0 {
@@ -148,16 +151,16 @@ func (r *Rules) Step(now Now) (due Due) {
 		return due
 	}
 	due = r.inquiries.step(now, r.m)
-	// A server that has just joined the set fsyncs only when it reads a record.
+	// A server that has just joined the in-sync set fsyncs only when it reads a slot map record, so write another.
 	due.Mark = t.stage == placed && t.set != now.Set
 	return due
 }
 
-// Answer returns the map for another shard that asks, or nil if the asker must retry later. If mark is set, the caller
-// writes a record without runs. Before it passes a map on, the caller ends all moves of the slots that the question
-// names.
+// Answer returns the slot map for another shard that asks, or nil if the asker must retry later. If mark is set, the
+// caller writes an empty [Record], which makes the in-sync set fsync. Before it passes a map on, the caller ends all
+// moves of the slots that the other shard asked about.
 //
-// Only the holder of the lease answers, because a successor may have given slots away since.
+// Only the holder of the lease answers, because a newer primary may have given slots away since.
 func (r *Rules) Answer(now Now) (m *Map, mark bool) {
 	r.follow(now)
 	switch {
@@ -169,8 +172,8 @@ func (r *Rules) Answer(now Now) (m *Map, mark bool) {
 	return r.m, false
 }
 
-// Answered handles another shard's answer to q. It returns the resulting change of this map, which the caller writes if
-// it has runs.
+// Answered handles another shard's answer to q. It returns the resulting change of this map, which the caller writes
+// unless it is empty.
 func (r *Rules) Answered(now Now, q *Question, answer Record) Record {
 	r.follow(now)
 	if answer.Shard != q.Shard || !now.mayDecide() {
@@ -188,14 +191,15 @@ func (r *Rules) Answered(now Now, q *Question, answer Record) Record {
 	return outcome
 }
 
-// Failed says that a question will get no answer.
+// Failed reports that q, a request for another shard's map, will get no answer.
 func (r *Rules) Failed(now Now, q *Question) {
 	r.follow(now)
 	r.inquiries.failed(now.Ms, q)
 }
 
-// Dispute says that another shard claims a slot on the bus that this map owns or has prepared. That is usually an old
-// packet, so only the other shard's map can change anything.
+// Dispute reports that shard has claimed, on the cluster bus, a slot that this shard owns or has prepared to take over.
+// The cause is usually an old packet, so the claim changes nothing by itself; it only prompts a request for that
+// shard's map.
 func (r *Rules) Dispute(now Now, shard string) {
 	r.follow(now)
 	r.inquiries.dispute(now.Ms, shard)

@@ -13,7 +13,7 @@ import (
 	"valkey/server/cluster/topology"
 )
 
-// This file does for a server of the model what the packages shard and slotmove do for a real one.
+// This file does for a simulated server what the packages shard and slotmove do for a real one.
 
 const (
 	pauseMs    = 400
@@ -159,7 +159,8 @@ func (s *server) receive(ms int64, from *server, do func()) {
 	s.w.after(ms, arrive)
 }
 
-// ask sends a question to a server that the bus may take for the shard's primary.
+// ask sends q, a request for another shard's slot map, to a server that cluster gossip may believe to be that shard's
+// primary.
 func (s *server) ask(q *slotmap.Question) {
 	w := s.w
 	other := w.shards[slices.IndexFunc(w.shards, func(sh *shard) bool { return sh.id == q.Shard })]
@@ -190,7 +191,7 @@ func (s *server) answered(q *slotmap.Question, answer *slotmap.Map) {
 	}
 }
 
-// link is one end of a move's connection, which delivers in order.
+// link is one end of a slot migration's connection, which delivers in order.
 type link struct {
 	s   *server
 	job *slotjob.Job

@@ -77,7 +77,7 @@ type server struct {
 // term is the state of a server while it is a primary.
 type term struct {
 	inherited bool
-	// set is the number of the current in-sync set, and begin is the log position where its record ends.
+	// set is the number of the current in-sync set, and begin is the log position just after the entry that announces it.
 	set, begin int
 	members    []*server
 	acked      map[*server]int
@@ -300,7 +300,8 @@ func (sh *shard) failOver(inReach []*server) {
 	}
 }
 
-// claim chooses the best data once all servers are in reach. Writes that no disk had are lost, as everysec allows.
+// claim promotes the server with the best data once all servers are reachable. Writes that no disk had are lost, as
+// appendfsync everysec allows.
 func (sh *shard) claim(inReach []*server) {
 	w := sh.w
 	leases := func(s *server) bool { return w.ms < s.grantedMs || s.term != nil }

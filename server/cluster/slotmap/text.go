@@ -28,7 +28,7 @@ const format = "1"
 
 var stateNames = [...]string{"absent", "owned", "prepared", "given", "superseded"}
 
-// String is the state's name in records and replies.
+// String returns the state's name in slot map records and in replies.
 func (s State) String() string { return stateNames[s] }
 
 // NewShardID returns a shard ID in cluster, filled up from random, which has 40 hex digits. If cluster is empty, the ID
@@ -59,8 +59,8 @@ func ClusterOf(shard string) string {
 	return shard[:clusterIDLength]
 }
 
-// String encodes the record for replication streams and files: the format version, the shard ID, and for each run a
-// word such as "0-99:owned:3" or "100-100:given:4:<peer>".
+// String encodes the record for replication streams and files: the format version, the shard ID, and for each range of
+// slots a word such as "0-99:owned:3" or "100-100:given:4:<peer>".
 func (r Record) String() string {
 	b := []byte(format + " " + r.Shard)
 	for _, run := range r.Runs {
@@ -117,6 +117,6 @@ func parseRun(word string) (run Run, ok bool) {
 		return run, len(fields) == 3
 	}
 	run.Peer = fields[len(fields)-1]
-	// Only a tie between adopted shards leaves a peer with version 0.
+	// Version 0 occurs with a peer only if two shards both began as standalone fleets, each owning every slot.
 	return run, IsShardID(run.Peer) && (version > 0 || run.State == Superseded)
 }

@@ -64,7 +64,7 @@ type value struct {
 	shard *shard
 }
 
-// includes reports whether v is older, or was written on top of it.
+// includes reports whether v is the same value as the argument older, or was written on top of it.
 func (v *value) includes(older *value) bool {
 	for v != nil && older != nil && v.depth > older.depth {
 		v = v.parent
@@ -237,7 +237,8 @@ func (w *world) unrest() string {
 	return ""
 }
 
-// awaitsClaim reports whether a primary has prepared slots that a restore has left without an owner.
+// awaitsClaim reports whether the primary p has imported slots (state Prepared) that no shard owns, because a shard was
+// restored from older disks.
 func (w *world) awaitsClaim(p *server) bool {
 	for n := range p.rules.Map().Prepared.All() {
 		if w.excused[n] && len(w.having(n, slotmap.Owned)) == 0 {
@@ -271,7 +272,8 @@ func (w *world) checkOwners() {
 	}
 }
 
-// repair does what the manual says after a restore: it claims the slots without an owner, and drops superseded keys.
+// repair does what the manual says after a restore: it assigns the slots without an owner, and deletes the leftover
+// keys of slots that another shard has taken over.
 func (w *world) repair() {
 	w.run(2000, never)
 	for n := range modelSlots {

@@ -38,7 +38,8 @@ func (m *Mover) attach() {
 	e.Observers.Add(observe.Observer{When: m.exporting, Effect: m.forward, Memory: m.queued})
 }
 
-// inSlots refuses a source's command unless it works on the slots of the source's job, and the job may still write.
+// inSlots refuses a command from the source of a slot import, unless it works on the slots being imported and the
+// import may still write.
 func (m *Mover) inSlots(c *engine.Call) engine.Verdict {
 	if m.Shard != nil && !m.Engine.Changes.Allows(change.Migration) {
 		m.Post(c.Client, slotjob.Broken{Why: whyImportUnled})
@@ -94,8 +95,8 @@ func (m *Mover) flushing(slot int) {
 	m.perform(m.rules.Flushed(m.now(), slot))
 }
 
-// forward queues a write's effect for the target of its slot, even if a script has turned replication off, since the
-// target must get the slot's exact content. An effect without a key stays on this node.
+// forward queues a propagated write for the node to which its slot is migrating, even if a script has turned
+// replication off, since that node must get the slot's exact content. A write without a key stays on this node.
 func (m *Mover) forward(e *observe.Effect) {
 	n, keyed := e.Slot()
 	if !keyed || e.DB == effects.AnyDB {

@@ -30,7 +30,8 @@ func (m *Mover) askLibraries() error {
 // Cancel is CLUSTER CANCELSLOTMIGRATIONS.
 func (m *Mover) Cancel() error { return m.obey(m.rules.Cancel(m.now())) }
 
-// Withdraw fails the undecided exports to shard that include any of slots.
+// Withdraw fails the outgoing migrations to shard that include any of slots and whose outcome is still open. That shard
+// is about to be told that it was not given the slots.
 func (m *Mover) Withdraw(shard string, slots *slot.Set) {
 	m.perform(m.rules.Withdraw(m.now(), shard, slots))
 }
@@ -47,7 +48,8 @@ func (m *Mover) Import(cl *session.Client, args [][]byte) error {
 	return m.obey(actions, err)
 }
 
-// Track handles ESTABLISH from the replication stream or the append-only file.
+// Track records a slot import announced by CLUSTER SYNCSLOTS ESTABLISH in the replication stream or the append-only
+// file.
 func (m *Mover) Track(args [][]byte) error { return m.obey(m.rules.Track(m.now(), args)) }
 
 // Finish is CLUSTER SYNCSLOTS FINISH.
@@ -76,7 +78,8 @@ func (m *Mover) Review() {
 	}
 }
 
-// Loaded adopts the imports that a loaded snapshot lists and, if the snapshot came from the primary, its open slots.
+// Loaded adopts the slot imports that a loaded snapshot lists. If the snapshot came from the primary, it also adopts
+// the slots that it marks as migrating or importing.
 func (m *Mover) Loaded(imports []slotjob.Stored, openSlots string, fromPrimary bool) {
 	m.perform(m.rules.Loaded(m.now(), imports))
 	if fromPrimary {

@@ -1,5 +1,5 @@
-// Package slotmove moves slots between the nodes of a cluster. It is the shell around the rules in package slotjob: the
-// connections, the snapshot and the clock. See DESIGN.md.
+// Package slotmove moves slots between the nodes of a cluster. Package slotjob makes the decisions, and this package
+// supplies the I/O: the connections, the snapshot and the clock. See DESIGN.md.
 //
 // Start reading at mover.go.
 package slotmove
@@ -33,7 +33,7 @@ type Node interface {
 	Yielding() bool
 }
 
-// Shard is the shard of a strict cluster whose slots move.
+// Shard is this node's shard in a strict cluster, as a slot move needs it.
 type Shard interface {
 	// Terms returns the state of the shard that the migration rules need.
 	Terms() *slotjob.Shard
@@ -75,7 +75,7 @@ type Mover struct {
 	tickMs  clock.Instant
 	running sync.WaitGroup
 
-	// withheld holds the slots that are hidden in addition to those being imported; see Withhold.
+	// withheld holds the slots whose keys are hidden from clients, in addition to the slots being imported; see Withhold.
 	withheld slot.Set
 
 	// reviewDue is set if the topology has changed during a script or a load; see Review.
@@ -109,8 +109,8 @@ func (m *Mover) Wait() { m.running.Wait() }
 // pauseTimeouts is the longest write pause of a migration, in multiples of cluster-manual-failover-timeout.
 const pauseTimeouts = 2
 
-// strictPauseParts divides the longest write pause in a strict cluster, where giving up is always safe. The resulting
-// default of 2 s is below the read timeouts after which clients repeat a write.
+// strictPauseParts is the factor by which a migration's longest write pause is shorter in a strict cluster, where
+// giving up is always safe. The resulting default of 2 s is below the read timeouts after which clients repeat a write.
 const strictPauseParts = 5
 
 func (m *Mover) now() slotjob.Now {
@@ -171,8 +171,8 @@ func (m *Mover) Tick() {
 
 func (m *Mover) step(j *slotjob.Job, e slotjob.Event) { m.perform(m.rules.Step(m.now(), j, e)) }
 
-// perform carries out actions, and updates the engine's hidden and paused slots from the jobs. Both may re-enter the
-// rules.
+// perform carries out actions, and updates the engine's hidden and paused slots from the jobs. Either step may call
+// back into m.rules.
 func (m *Mover) perform(actions []slotjob.Action) {
 	defer m.announce()
 	if len(actions) == 0 {

@@ -13,7 +13,8 @@ import (
 )
 
 // primaryOrder is a CLUSTER SETSLOT from the primary that this replica has yet to apply. Replication may be ahead of
-// gossip, so the node that it names may be unknown here, or still look like a replica. Later orders wait for it.
+// gossip, so the node that the command names may be unknown here, or still look like a replica. Later SETSLOT commands
+// queue behind it.
 type primaryOrder struct {
 	topology.Order
 	// untilMs is when the order is dropped if it still fails.

@@ -5,17 +5,17 @@ import "valkey/internal/clock"
 const (
 	// chunkBytes is the size at which a queue starts a new chunk, so that growing a chunk never copies much.
 	chunkBytes = 64 << 10
-	// lagMs is how long bytes must have waited for their connection to count as lagging. Under steady writes the queue
-	// always holds the last few batches, which is no lag.
+	// lagMs is how long queued bytes must have waited to be sent before the export counts as lagging. Under steady writes
+	// the queue always holds the last few batches, which is not lag.
 	lagMs = 10
 )
 
-// queue is the commands that wait for an export's connection. The engine lock guards it.
+// queue holds the commands that a slot export has yet to send to the target node. The engine lock guards it.
 type queue struct {
 	chunks []chunk
 	// bytes is the total size of chunks and of the chunks that are being written.
 	bytes int
-	// sentMs is the begunMs of the oldest chunk that is being written, or 0 if there is none.
+	// sentMs is when the oldest chunk that is being written got its first bytes, or 0 if no chunk is being written.
 	sentMs clock.Instant
 }
 

@@ -11,7 +11,7 @@ type ModuleMessage struct {
 	Payload []byte
 }
 
-// Standing is the status of a node that a View does not show.
+// Standing holds the parts of a node's status that a [View] does not include.
 type Standing struct {
 	ID string
 	// Pending is set if the node is still in a handshake, or its address is unknown.

@@ -5,25 +5,25 @@ type Verb uint8
 
 // The verbs, with the fields of an Order that each reads.
 const (
-	Meet           Verb = iota + 1 // IP, Port, BusPort
-	AddSlots                       // Slots
-	DelSlots                       // Slots
-	FlushSlots                     // none
-	SlotMigrating                  // Slot, ID
-	SlotImporting                  // Slot, ID
-	SlotNode                       // Slot, ID
-	SlotStable                     // Slot
-	Replicate                      // ID
-	ReplicateNoOne                 // none
-	Failover                       // none
-	ForceFailover                  // none
-	Takeover                       // none
-	Forget                         // ID
-	SoftReset                      // none
-	HardReset                      // none
-	SetConfigEpoch                 // Epoch
-	BumpEpoch                      // none
-	TakeSlots                      // Slots, which their owner has granted to this node
+	Meet           Verb = iota + 1 // uses IP, Port, BusPort
+	AddSlots                       // uses Slots
+	DelSlots                       // uses Slots
+	FlushSlots                     // uses no fields
+	SlotMigrating                  // uses Slot, ID
+	SlotImporting                  // uses Slot, ID
+	SlotNode                       // uses Slot, ID
+	SlotStable                     // uses Slot
+	Replicate                      // uses ID
+	ReplicateNoOne                 // uses no fields
+	Failover                       // uses no fields
+	ForceFailover                  // uses no fields
+	Takeover                       // uses no fields
+	Forget                         // uses ID
+	SoftReset                      // uses no fields
+	HardReset                      // uses no fields
+	SetConfigEpoch                 // uses Epoch
+	BumpEpoch                      // uses no fields
+	TakeSlots                      // uses Slots, which their owner has granted to this node
 )
 
 // Order is a subcommand of CLUSTER that changes the topology.
@@ -45,8 +45,8 @@ type Order struct {
 	DryRun bool
 }
 
-// Grant is a set of slots that this node has told To, the target of a migration, to take. The target's claim of them
-// wins whatever its epoch.
+// Grant is a set of slots that this node has told To, the target of a migration, to take. When the target then
+// announces that it owns them, this node accepts that whatever the target's config epoch.
 type Grant struct {
 	To    string
 	Slots *Slots

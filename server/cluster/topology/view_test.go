@@ -7,7 +7,8 @@ import (
 	"valkey/internal/slot"
 )
 
-// TestOwnersFollowTheNodesSlots gives every second view the ranges of the one before, so that they share an index.
+// TestOwnersFollowTheNodesSlots checks the slot-to-owner index of random cluster views. Every second view has the slot
+// ranges of the one before, so that the two share an index.
 func TestOwnersFollowTheNodesSlots(t *testing.T) {
 	var previous *View
 	for round := range uint64(24) {

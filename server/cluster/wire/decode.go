@@ -218,7 +218,7 @@ func (d *decoder) extension(x *Extensions) {
 	case extName:
 		x.Name = value.text(whole)
 	case extClientIPv4:
-		x.ClientIPv4 = value.ip(whole) // Redis 8 sends its internal secret with this extension type.
+		x.ClientIPv4 = value.ip(whole) // Redis 8 uses this type for its internal secret; ip discards that.
 	case extClientIPv6:
 		x.ClientIPv6 = value.ip(whole)
 	case extZone:

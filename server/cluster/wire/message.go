@@ -58,7 +58,7 @@ const (
 	NoFailover
 	ReadsExtensions
 	ReadsLightPublish
-	ReadsRepeatedMeet // The same bit says that the node reads light module messages.
+	ReadsRepeatedMeet // This bit also means that the node reads header-less module messages.
 	PrimaryFailed     // The node is a replica that has seen its primary fail.
 	ReadsNack         // The node reads AuthNack and the priority extension of Valkey 9.2.
 )
@@ -90,12 +90,12 @@ const (
 // replicas lag.
 type Marks uint8
 
-// The marks of a message.
+// The header flags that only this server understands; see [Marks].
 const (
 	// The sender takes part in early elections, which replace a crashed primary before the node timeout.
 	ElectsEarly Marks = 0x40 >> iota
 	InSync            // The receiver is the sender's replica, and keeps up with its replication stream.
-	Early             // The vote request belongs to an early election.
+	Early             // The vote request is for an election before the node timeout.
 	// The sender is a primary that has taken no write since it started. On ManualStart, the request is valid only if the
 	// receiver is such a primary.
 	Unwritten
@@ -105,10 +105,10 @@ const (
 	Vouched
 )
 
-// Has reports whether any of the marks g is set.
+// Has reports whether any of the flags in g is set.
 func (m Marks) Has(g Marks) bool { return m&g != 0 }
 
-// Set sets or clears the marks g.
+// Set sets or clears the flags in g.
 func (m *Marks) Set(g Marks, on bool) {
 	*m &^= g
 	if on {
@@ -177,7 +177,7 @@ type Claim struct {
 // Reason is why a vote is denied.
 type Reason uint8
 
-// The reasons.
+// The reasons for denying a vote.
 const (
 	NotSafe Reason = iota + 1
 	OldEpoch
@@ -212,10 +212,10 @@ type Message struct {
 
 	// About is the ID of the node that a Fail or Update is about.
 	About string
-	// Claim is set in Update.
+	// Claim is set in an Update message: the slots and epoch of the node About.
 	Claim *Claim
 
-	// Denial is set in AuthNack.
+	// Denial is the refusal of a vote, in an AuthNack message.
 	Denial Denial
 
 	// Channel and Payload are set in Publish and PublishShard. Module has only a Payload.
@@ -242,7 +242,7 @@ func IsID(s string) bool {
 
 // The sizes of a packet's parts, in bytes.
 const (
-	PrefixLength = 14 // the start of a packet that Length needs
+	PrefixLength = 14 // the bytes of a packet that Length needs to see
 
 	lightLength     = 16
 	headerLength    = 2256

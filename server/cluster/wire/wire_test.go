@@ -66,8 +66,8 @@ func TestAPacketOfAnotherLengthIsRefused(t *testing.T) {
 	}
 }
 
-// TestAdditionsLieWhereValkeyExpectsThem checks the byte layout of Valkey 9.2's additions, and of the marks that no
-// Valkey reads.
+// TestAdditionsLieWhereValkeyExpectsThem checks the byte layout of what Valkey 9.2 adds to cluster bus messages, and of
+// this implementation's own flags (Marks), which Valkey ignores.
 func TestAdditionsLieWhereValkeyExpectsThem(t *testing.T) {
 	header := Header{Sender: strings.Repeat("a", IDLength), Flags: ReadsNack, Hints: Extensible, Marks: InSync}
 	for tail, m := range map[string]*Message{
