@@ -27,7 +27,8 @@ const (
 	keptMark     = 1 << 30
 )
 
-// cursorTag returns the cursor tag if c comes from a kept session, directly or through a script, and otherwise 0.
+// cursorTag returns the bits that tie a SCAN cursor to this primary, if c comes from a session that a front port
+// carries across failovers, directly or through a script. Otherwise it returns 0.
 func cursorTag(c *session.Call) uint64 {
 	cl := c.Client
 	if cl.Link == nil && cl.Kept == nil && c.Front.Current() != nil {
@@ -39,7 +40,8 @@ func cursorTag(c *session.Call) uint64 {
 	return keptMark | c.Front.Generation()<<positionBits
 }
 
-// replyKept is Reply for a kept session.
+// replyKept is Reply for a session that a front port carries across failovers. Its cursors are tagged, so that a scan
+// begun on another server starts over.
 func (o *Scan) replyKept(w *resp.Writer, cursor uint64, visit func(uint64) uint64) {
 	var start uint64
 	if cursor&^positionMask == o.tag {

@@ -33,7 +33,8 @@ type Scan struct {
 	// opaque is the module data type that TYPE names, if any.
 	opaque store.OpaqueType
 
-	// tag marks the cursors of a kept session (see keptcursor.go). It is 0 for other clients.
+	// tag marks the cursors of a session that the front port keeps open across failovers (see keptcursor.go). It is 0 for
+	// other clients.
 	tag uint64
 
 	// Seen counts the elements examined, whether they matched or not.

@@ -70,7 +70,7 @@ func TestAdd(t *testing.T) {
 		}
 		v, by := f.extend(uint64(pick())&(1<<f.width-1)), pick()
 		if r.IntN(3) == 0 {
-			v, by = uint64(pick()), 0 // This is how SET calls add.
+			v, by = uint64(pick()), 0 // BITFIELD SET calls add like this: any value, plus 0.
 		}
 		lowest, highest := f.limits()
 		exact := new(big.Int).Add(toBig(f, v), big.NewInt(by))
@@ -90,7 +90,8 @@ func TestAdd(t *testing.T) {
 	}
 }
 
-// TestSpans compares ones and find, on random ranges, with a model that handles one bit at a time.
+// TestSpans checks counting set bits (ones) and searching for a bit (find), on random ranges, against a model that
+// handles one bit at a time.
 func TestSpans(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 3))
 	for range 20_000 {

@@ -50,7 +50,7 @@ var properties = []property{
 	{"tightening", "Tightening ratio", func(c *engine.Call, b bloom.Bloom) { c.Reply.Double(b.Settings().Tightening) }},
 	{"maxscaledcapacity", "Max scaled capacity", func(c *engine.Call, b bloom.Bloom) {
 		s := b.Settings()
-		// The goal is unreachable, so the error only says which limit ended the growth.
+		// MaxInt64 cannot be reached, so there is always an error. It only says which limit ended the growth.
 		total, _ := s.Reach(b.FirstCapacity(), math.MaxInt64, c.Config.BfBloomMemoryUsageLimit)
 		c.Reply.Int(total)
 	}},

@@ -6,7 +6,7 @@ import (
 	"valkey/server/engine"
 )
 
-// Wire errors of this family.
+// Error replies of the cluster commands.
 const (
 	errCountSlot    = resp.Error("ERR Invalid slot")
 	errSlotOrCount  = resp.Error("ERR Invalid slot or number of keys")

@@ -36,7 +36,8 @@ type layout struct {
 func layoutFor(c *engine.Call) layout {
 	c.Caller().KnowsCluster = true
 	l := layout{c.Reply, routing.View(c.Server), routing.AddressesOf(c), c.Server.History.Offset()}
-	// A replica uses the view's offset, because only the cluster shell knows whether it has synced with its primary yet.
+	// A replica takes its own offset from the cluster view, because only the code that builds the view knows whether it
+	// has synced with its primary yet.
 	if l.view.Myself.Replica {
 		l.ownOffset = l.view.Myself.Offset
 	}

@@ -28,7 +28,7 @@ func fillSlot(t *testing.T) (s *enginetest.Server, lost *slot.Set) {
 	return s, slot.SetOf(slot.Range{First: n, Last: n + 1})
 }
 
-// effects counts effects by their first two words, keys left out.
+// effects counts propagated commands by their first two words, keys left out.
 type effects map[string]int
 
 func (e effects) Append(_ int, wire []byte) {

@@ -10,7 +10,7 @@ import (
 	"valkey/server/engine"
 )
 
-// SlotMap reads and changes the slot map of a shard in a strict cluster. The fleet tasks of valkey-cli use it.
+// SlotMap reads and changes the slot map of a shard in a strict cluster. The tasks of valkey-cli --sentinel use it.
 var SlotMap = engine.Command{
 	Spec: command.Spec{
 		Name: "slotmap", Group: command.GroupCluster, Since: "9.1.0",
@@ -177,7 +177,8 @@ func parseRanges(bounds [][]byte) (*slot.Set, error) {
 	return slot.SetOf(ranges...), nil
 }
 
-// answerShard is CLUSTER SYNCSLOTS ASK <shard> [<start slot> <end slot> ...], which another shard sends.
+// answerShard handles CLUSTER SYNCSLOTS ASK <shard> [<start slot> <end slot> ...], with which another shard asks for
+// this shard's slot map.
 func answerShard(c *engine.Call) error {
 	if len(c.Argv) < 4 || !c.MayBlock() {
 		return engine.ErrSyntax

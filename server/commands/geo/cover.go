@@ -18,7 +18,7 @@ type scores struct{ from, to float64 }
 // past the last.
 var beyond = scores{1 << (2 * stepMax), 1 << (2 * (stepMax + 1))}
 
-// cellsMax is the most score ranges that a search reads: nine cells, and the range beyond.
+// cellsMax is the most score ranges that a search reads: nine cells, and the range for the map's edge (see [beyond]).
 const cellsMax = 10
 
 // cover appends the score ranges that a search must read. They are in Valkey's order, because that is the order of an

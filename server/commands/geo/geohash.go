@@ -136,8 +136,8 @@ func sinAtLeast(x float64) float64 {
 	return 0
 }
 
-// haversineOf returns the bounds for a distance in metres, widened to allow for the rounding errors of all formulas in
-// this package.
+// haversineOf returns a lower and an upper bound on the haversine of a distance in metres, widened to allow for the
+// rounding errors of all formulas in this package.
 func haversineOf(metres float64) haversine {
 	const margin, slack = 1e-9, 1e-6
 	low := sinAtLeast(max(metres-slack, 0) * ((1 - margin) / (2 * earthRadius)))

@@ -27,9 +27,10 @@ type ranking struct {
 
 	// full is set once members have been discarded.
 	full bool
-	// worst is the distance of the lowest-ranked member kept at the last discard. It is valid only if full is set.
+	// worst is the distance of the lowest-ranked member that remained when surplus members were last discarded. It is
+	// valid only if full is set.
 	worst float64
-	// bracket holds the haversine bounds of worst.
+	// bracket holds a lower and an upper bound on the haversine of the distance worst.
 	bracket haversine
 }
 
@@ -74,7 +75,8 @@ func (r *ranking) add(distance, score float64, name []byte) {
 	}
 }
 
-// excludes reports whether a member whose distance has the bounds h certainly ranks too low for the result.
+// excludes reports whether a member certainly ranks too low for the result, given h, the bounds on the haversine of its
+// distance.
 func (r *ranking) excludes(h haversine) bool {
 	if r.order == farthest {
 		return r.full && h.below(r.bracket)

@@ -38,7 +38,8 @@ func (s *shape) gauge() gauge {
 	return g
 }
 
-// has reports whether p is within the shape. direct and across are the bounds that origin.bracket returned for p.
+// has reports whether p is within the shape. direct and across are cheap bounds, from origin.bracket, on the distances
+// to p from the center and from the center's meridian.
 func (g *gauge) has(p point, direct, across haversine) bool {
 	switch {
 	case g.corners != nil:

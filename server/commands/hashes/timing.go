@@ -98,7 +98,7 @@ type fate struct {
 	past bool
 	// count is the number of fields changed so far.
 	count int
-	// changed holds the names of the changed fields. It is filled only if the call wants effects.
+	// changed holds the names of the changed fields. It is filled only if the command is to be propagated.
 	changed [][]byte
 }
 
@@ -116,8 +116,8 @@ func (f *fate) apply(c *engine.Call, w *engine.Write, name []byte) {
 	}
 }
 
-// done ends the write, publishes the matching event, and records the effect. The effect names only the changed fields,
-// because a field skipped here as expired may still be live on a replica.
+// done ends the write, publishes the matching keyspace event, and records the command to propagate. That command names
+// only the changed fields, because a field skipped here as expired may still be live on a replica.
 func (f *fate) done(c *engine.Call, w *engine.Write, k engine.KeyName) {
 	if f.count == 0 {
 		return

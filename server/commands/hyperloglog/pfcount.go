@@ -91,7 +91,7 @@ func merge(c *engine.Call, all *bits.Raw) (dense bool, err error) {
 			return false, err
 		}
 		var ok bool
-		if simd { // Choosing through a method value would move the registers in all to the heap.
+		if simd { // Calling through a method value instead would make the array `all` escape to the heap.
 			ok = b.MergeInto(all)
 		} else {
 			ok = b.MergeInGo(all)

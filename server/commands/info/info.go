@@ -32,8 +32,8 @@ func Text(e *engine.Parts, names [][]byte) string {
 	return string(w.write(names))
 }
 
-// writer builds an INFO reply. It holds a reading, the sections bound to that reading, and a reusable buffer for the
-// text.
+// writer builds an INFO reply. It holds the server state to report (a reading), the sections that format that state,
+// and a reusable buffer for the text.
 type writer struct {
 	reading
 	sections []report.Section

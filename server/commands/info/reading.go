@@ -25,7 +25,7 @@ type reading struct {
 	forSentinel bool
 }
 
-// field is one INFO field, a report.Field whose value comes from a reading.
+// field is one INFO field. It is like report.Field, but computes its value from a [reading].
 type field struct {
 	Name  string
 	Value func(*reading) any

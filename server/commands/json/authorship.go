@@ -13,14 +13,15 @@ import (
 // switch, and the two give some JSON writes different meanings. The functions here compare both meanings of a replayed
 // write, so that a replay cannot silently produce different data. See engine.Authorship.
 
-// choosePaths decides whether the path of a replayed write is read as in RedisJSON or as in valkey-json, and recompiles
-// c.path accordingly. It reports a clue about the write's author if the two readings differ.
+// choosePaths decides whether the path of a replayed write is interpreted as in RedisJSON or as in valkey-json, and
+// recompiles c.path accordingly. If the two interpretations differ, it tells the engine what that suggests about which
+// server logged the write.
 func (c *call) choosePaths(purpose path.Purpose, doc json.Value) {
 	c.redisPaths = true
 	c.path.Reset(c.pathText, path.AsRedis)
 	c.replayPath.Reset(c.pathText, path.AsValkey)
 	if _, err := c.replayFinder.FindFor(purpose, &c.replayPath, doc); err != nil {
-		return // No release of this server logs a failed write, so the path is Redis's.
+		return // This server never logs a failed write, so Redis logged this one.
 	}
 	if c.meaning == engine.MeansEither {
 		_, err := c.finder.FindFor(purpose, &c.path, doc)
@@ -55,8 +56,8 @@ func (c *call) storesOtherwise(purpose path.Purpose) bool {
 		purpose == path.ToSet && len(outermost(trails)) < len(trails)
 }
 
-// checkNumber reports a clue about a replayed write's author if RedisJSON would have stored something other than v as
-// the result of op on a and b.
+// checkNumber tells the engine if RedisJSON would have stored something other than v as the result of op on a and b.
+// The difference matters when it is unknown which server logged the write being replayed.
 func (c *call) checkNumber(v json.Value, op operation, a, b json.Value) {
 	if c.meaning != engine.MeansEither {
 		return
@@ -70,7 +71,8 @@ func (c *call) checkNumber(v json.Value, op operation, a, b json.Value) {
 	}
 }
 
-// suggest reports clue to the engine if it is not known whether Redis or this server logged the write being replayed.
+// suggest passes clue, a hint about which server logged the write being replayed, to the engine. It does nothing if
+// that is already known.
 func (c *call) suggest(clue engine.Clue) {
 	if c.meaning == engine.MeansEither {
 		c.Suggest(clue)

@@ -32,7 +32,8 @@ type call struct {
 
 	write engine.Write
 	text  []byte
-	// numbers holds an integer result for each value at the path, or wrongType.
+	// numbers holds one integer result for each value at the path. The result is wrongType for a value that the command
+	// does not apply to.
 	numbers []int
 	// values holds the new values that the command is about to store.
 	values []json.Value
@@ -167,7 +168,7 @@ func (c *call) compile(text []byte) {
 }
 
 // search evaluates the compiled path on doc. Every search goes through here, so that a write whose path a replica would
-// read differently is always propagated by its result (c.byResult).
+// interpret differently is always replicated as its result, not as the command (c.byResult).
 func (c *call) search(purpose path.Purpose, doc json.Value) ([]json.Value, error) {
 	if c.meaning == engine.MeansEither || c.meaning == engine.MeansRedisCommands {
 		c.choosePaths(purpose, doc)
@@ -268,8 +269,9 @@ func (c *call) measure(hits []json.Value, want types, number func(json.Value) in
 	return n
 }
 
-// change calls f with the trail and the c.numbers entry of each hit that is not wrongType. Deeper values come first, so
-// that no change moves a value that is still to be changed.
+// change calls f for each value that the path has matched, with its location (trail) and its entry in c.numbers. It
+// skips the entries that are wrongType. Deeper values come first, so that no change moves a value that is still to be
+// changed.
 func (c *call) change(f func(trail json.Trail, number int)) {
 	trails := c.finder.Trails()
 	if len(trails) == 1 && c.numbers[0] != wrongType {
@@ -349,8 +351,8 @@ func (c *call) parse(text []byte) (json.Value, error) {
 	return v, parseError(err)
 }
 
-// admit checks that adding the given number of copies of v, at the depth that the search has reached, keeps the open
-// document within the limits on nesting and size.
+// admit checks that the open document stays within the limits on nesting and size if the given number of copies of v
+// are added where the path search has ended.
 func (c *call) admit(v json.Value, copies int) error {
 	if c.finder.Depth()+c.parser.Depth() > c.depthMax() {
 		return errDepth
@@ -361,7 +363,8 @@ func (c *call) admit(v json.Value, copies int) error {
 // afford checks that a document whose size is bytes may grow by more bytes, given json.max-document-size and the free
 // memory.
 func (c *call) afford(bytes, more int) error {
-	// Worst-case factor: each small member of a large object also takes a number and an entry in the object's index.
+	// In the worst case, memory grows by this factor more than the document: each small member of a large object also
+	// needs a serial number and an entry in the object's index.
 	const overhead = 3
 	switch limit := int(c.Config.JsonMaxDocumentSize); {
 	case limit > 0 && bytes+more > limit && !c.Replayed():

@@ -66,8 +66,8 @@ func measuring(name, summary string, arity int, number func(json.Value) int) eng
 	}
 }
 
-// ranking declares a subcommand that finds the document for which number is greatest. It reads all keys, so it has the
-// ACL categories of KEYS.
+// ranking declares a subcommand that finds the document for which the function number returns the most. It reads all
+// keys, so it has the ACL categories of KEYS.
 func ranking(name, summary string, number func(json.Value) int) engine.Command {
 	return engine.Command{
 		Spec: command.Spec{

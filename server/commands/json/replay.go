@@ -14,8 +14,8 @@ import (
 // different result there is propagated by its result instead: as JSON.SET and JSON.DEL with plain paths, which have
 // only one meaning.
 
-// replay is the part of a call that decides whether a write is propagated as it was sent or, if byResult is set, by its
-// result.
+// replay is the state with which a JSON command decides how its write is propagated: as it was sent or, if byResult is
+// set, as commands that set its result.
 type replay struct {
 	pathText []byte
 	byResult bool
@@ -24,7 +24,8 @@ type replay struct {
 	replayFinder path.Finder
 }
 
-// replayFindsTheSame reports whether valkey-json's reading of the path finds what the last search has found.
+// replayFindsTheSame reports whether the path, interpreted as valkey-json does (and so as a replica will), selects the
+// same values as c.finder's last search.
 func (c *call) replayFindsTheSame(purpose path.Purpose, doc json.Value) bool {
 	trails, additions := c.finder.Trails(), c.finder.Additions()
 	switch {

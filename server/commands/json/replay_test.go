@@ -52,7 +52,9 @@ func TestRandomPathsReplay(t *testing.T) {
 	}
 }
 
-// Release 0.4.0 propagated filter paths as they were sent, and gave them valkey-json's meaning under every module name.
+// TestAFilterMeansWhatItsSenderMeant checks that a replicated JSONPath filter is evaluated as its sender evaluated it.
+// Release 0.4.0 propagated filter paths unchanged, and evaluated them as valkey-json does, even if the module was
+// loaded under RedisJSON's name.
 func TestAFilterMeansWhatItsSenderMeant(t *testing.T) {
 	for sender, want := range map[string]string{"client": "2", "Redis": "2", "0.4.0": ""} {
 		s := newServer(t)

@@ -133,7 +133,8 @@ func (c *call) store(i int, v json.Value) {
 		case expires && !c.redis:
 			c.write.SetExpire(store.NoExpire)
 		case expires && c.Client.Multi == nil:
-			// A release of this server logs a JSON.SET that keeps the TTL as a transaction that sets the TTL again.
+			// This server logs a JSON.SET that keeps the TTL inside a transaction that sets the TTL again. So if it logged this
+			// lone JSON.SET, keeping the TTL on replay is wrong.
 			c.suggest(engine.WrongIfOurs)
 		}
 		c.editor.Set(c.edit(), nil, v)

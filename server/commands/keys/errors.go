@@ -2,7 +2,7 @@ package keys
 
 import "valkey/frontend/resp"
 
-// Wire errors of this family.
+// Error replies of the commands in this package.
 const (
 	errSwapInCluster = resp.Error("ERR SWAPDB is not allowed in cluster mode")
 

@@ -139,8 +139,9 @@ func (o *manyOptions) elements(l *lists.List, n int) [][]byte {
 
 var wordLPush, wordRPush = []byte("LPUSH"), []byte("RPUSH")
 
-// tell records the move as a pop and a push. If a whole list moves within itself, popping first would delete the key
-// and lose its TTL. In that case the push comes first, and the old elements are then popped from the opposite end.
+// tell propagates the move to replicas and the AOF as a pop and a push. If a whole list moves within itself, popping
+// first would delete the key and lose its TTL. In that case the push comes first, and the old elements are then popped
+// from the opposite end.
 func (o *manyOptions) tell(c *engine.Call, moved [][]byte, wholeList bool) {
 	word, n := wordLPush, strconv.AppendInt(nil, int64(len(moved)), 10)
 	if o.to == right {

@@ -40,7 +40,8 @@ type Uploads interface {
 	Begin(cl *session.Client, size int64) error
 	// Stage is like Begin, but stores the file on disk. It is loaded only after Commit has dropped the live data.
 	Stage(cl *session.Client, size int64) error
-	// Fits reports whether Begin can be used for a file whose keys need the given number of bytes of memory.
+	// Fits reports whether there is memory to load a file beside the live data, as Begin does. bytes is the memory that
+	// the file's keys need.
 	Fits(bytes int64) bool
 	// DiskRoom returns the free disk space available to the new data. limited is false if the server is not configured to
 	// write the data to disk, or cannot measure the space. It also works on a replica.

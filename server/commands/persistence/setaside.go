@@ -15,7 +15,8 @@ import (
 type Kept interface {
 	// KeptFolder returns the folder that holds the set-aside data. The caller must hold the engine lock.
 	KeptFolder() setaside.Folder
-	// ListKept rereads the folder for INFO. It takes the engine lock itself.
+	// ListKept rereads the folder of set-aside data (copies saved from destruction), for INFO. It takes the engine lock
+	// itself.
 	ListKept() ([]setaside.Item, error)
 }
 
@@ -24,7 +25,8 @@ const readBytesMax = 1 << 20
 
 const setAsideFlags = command.Admin | command.NoScript | command.NoMulti | command.Loading | command.Stale
 
-// SetAside gives access to the data that was set aside. `valkey-cli set-aside` uses it.
+// SetAside gives access to set-aside data: copies on disk of data that a full sync or a restart would have destroyed.
+// `valkey-cli set-aside` uses it.
 var SetAside = engine.Command{
 	Spec: command.Spec{
 		Name: "setaside", Group: command.GroupServer, Since: "9.1.0",
@@ -176,8 +178,8 @@ func onDisk(c *engine.Call, work func(setaside.Folder) (reply func(*resp.Writer)
 	finish, workers := c.DeferOutside(t), c.Server.Workers
 	workers.Go(func(context.Context) {
 		t.reply, t.err = work(folder)
-		// Refresh the list so that INFO agrees with the reply. The error is ignored, since the reply reports any failure of
-		// the work.
+		// Refresh the list of set-aside data so that INFO agrees with the reply. The error is ignored, since the reply
+		// reports any failure of the command itself.
 		_, _ = kept.ListKept()
 		workers.Locked(finish)
 	})

@@ -36,15 +36,16 @@ func psync(c *engine.Call) error {
 	s := engine.Sync{ID: string(c.Argv[1])}
 	s.Failover = len(c.Argv) > 3 && c.Is(3, "failover")
 	if s.Failover && len(c.Argv) > 4 {
-		// A bad in-sync set number is ignored. This server then waits for the former primary's lease to expire.
+		// A malformed number for the in-sync set that the former primary has ended is ignored. This server then waits for
+		// that primary's lease to expire.
 		s.Ended, _ = syncset.ParseNumber(string(c.Argv[4]))
 	}
 	s.Offset, s.WrongOffset = c.Int(2)
 	return synchronize(c, s)
 }
 
-// synchronize makes the client a replica. It writes no reply, because the shell sends that on the replication link,
-// ahead of the snapshot or the stream.
+// synchronize makes the client a replica. It writes no reply, because package primary sends the reply on the
+// replication link, ahead of the snapshot or the stream.
 func synchronize(c *engine.Call, s engine.Sync) error {
 	cl := c.Client
 	if cl.IsReplica() || cl.IsMonitor {

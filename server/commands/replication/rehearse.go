@@ -20,7 +20,8 @@ const rehearsalsMax = 32
 // guards the list.
 type Rehearsals struct{ open []*rehearsal }
 
-// rehearsal is one sentinel's order, kept until all of its results have been fetched.
+// rehearsal is one sentinel's request that this server test its connections to other servers. It is kept until all of
+// its results have been fetched.
 type rehearsal struct {
 	word string
 	// results has one entry per address, which is nil while that probe is running.
@@ -28,8 +29,8 @@ type rehearsal struct {
 	stop    context.CancelFunc
 }
 
-// rehearse starts the rehearsal that word describes, unless it is running, and replies with the results so far. It
-// never blocks, since the sentinel's PINGs share the connection.
+// rehearse starts the connection tests that the sentinel requests in word, unless they are running, and replies with
+// the results so far. It never blocks, since the sentinel's PINGs share the connection.
 func rehearse(c *engine.Call, word string) error {
 	addresses, err := outlook.ParseOrder(word)
 	if err != nil {
@@ -58,7 +59,8 @@ func (all *Rehearsals) end(i int) {
 	all.open = slices.Delete(all.open, i, i+1)
 }
 
-// beginRehearsal starts a probe of each address, with the settings that this server would use to connect to a primary.
+// beginRehearsal starts a test connection to each address, with the settings that this server would use to connect to a
+// primary.
 func beginRehearsal(c *engine.Call, word string, addresses []string) *rehearsal {
 	access := peer.Access{Source: c.Config.BindSourceAddr, User: c.Config.Primaryuser, Password: c.Config.Primaryauth}
 	if c.Config.TlsReplication {
@@ -81,7 +83,7 @@ func beginRehearsal(c *engine.Call, word string, addresses []string) *rehearsal 
 	return r
 }
 
-// reply writes the results so far, and reports whether all probes have finished.
+// reply writes the results so far, and reports whether all of the connection tests have finished.
 func (r *rehearsal) reply(c *engine.Call) (complete bool) {
 	complete = true
 	c.Reply.Array(len(r.results))
@@ -99,8 +101,8 @@ func (r *rehearsal) reply(c *engine.Call) (complete bool) {
 // psyncWords is a sample PSYNC command, with which answerProbe looks up PSYNC for a permission check.
 var psyncWords = [][]byte{[]byte("psync"), []byte("?"), []byte("-1")}
 
-// answerProbe answers another server's rehearsal probe. It returns the error that PSYNC would give this client, or else
-// this server's run id.
+// answerProbe answers another server that is testing whether it could replicate from this one. It returns the error
+// that PSYNC would give this client, or else this server's run id.
 func answerProbe(c *engine.Call) (string, error) {
 	psync, known := c.Server.Cmds.Lookup(psyncWords)
 	if !known {

@@ -113,8 +113,8 @@ func replconf(c *engine.Call) error {
 // Beats is the part of strict mode that serves a replica's second connection, whose heartbeats renew the primary's
 // lease.
 type Beats interface {
-	// SendBeats takes over the connection of cl once its reply is sent, and uses it to renew the lease with the replica
-	// whose run id is run. It returns false if cl has no connection.
+	// SendBeats takes over cl's connection once its reply is sent, and sends heartbeats on it to renew the primary's lease
+	// (its right to serve). run is the replica's run id. SendBeats returns false if cl has no connection.
 	SendBeats(cl *session.Client, run string) bool
 }
 

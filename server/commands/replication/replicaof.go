@@ -69,7 +69,8 @@ func replicaOf(c *engine.Call) error {
 	return nil
 }
 
-// obey handles a sentinel's order that travels as a REPLICAOF: either a rehearsal or an order of strict mode.
+// obey handles an order that a sentinel sends as an argument of REPLICAOF: either to rehearse a failover's connections,
+// or an order of strict mode.
 func obey(c *engine.Call, word string) error {
 	if outlook.IsOrder(word) {
 		return rehearse(c, word)

@@ -8,8 +8,8 @@ import (
 // Sessions is the part of the server that takes over the front ports' client sessions in a failover, as far as the
 // replication stream needs it.
 type Sessions interface {
-	// Expect is called when the primary announces that it may hand its sessions to this replica. scripts is the primary's
-	// script cache, which those sessions may use.
+	// Expect is called when the primary announces that it may hand its client sessions to this replica. scripts is the
+	// primary's script cache, which those sessions may use.
 	Expect(scripts [][]byte)
 }
 
@@ -22,7 +22,8 @@ func AnnounceSessions(scripts [][]byte) [][]byte {
 	return [][]byte{[]byte("REPLCONF"), []byte("GETACK"), news}
 }
 
-// expectSessions calls Sessions.Expect if news, the argument of the primary's GETACK, comes from AnnounceSessions.
+// expectSessions handles the argument (news) of the primary's REPLCONF GETACK. If AnnounceSessions built it, the
+// primary may hand its client sessions to this replica, and Sessions.Expect is called to prepare for them.
 func expectSessions(c *engine.Call, news []byte) {
 	// The error is ignored: an ordinary GETACK's argument is not a RESP command.
 	words, n, _ := new(resp.Parser).Next(news, nil, &resp.Limits{})

@@ -78,8 +78,8 @@ func wait(c *engine.Call) error {
 }
 
 // syncGraceMs is how long WAITAOF waits for a local fsync that it has started, even if numlocal is 0. With appendfsync
-// everysec, Valkey 9.1.2 counts the local file before the fsync. The short wait gives the same reply here, but
-// truthfully.
+// everysec, Valkey 9.1.2 reports the local AOF as synced before the fsync has happened. The short wait gives the same
+// reply here, but truthfully.
 const syncGraceMs = 100
 
 func waitAOF(c *engine.Call) error {

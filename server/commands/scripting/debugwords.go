@@ -256,7 +256,7 @@ func (d *debugger) callServer(words []string) {
 	d.step = false
 }
 
-// showDepth is how deep tables are shown.
+// showDepth is how many levels of nested tables the debugger shows.
 const showDepth = 10
 
 // showValue formats a Lua value for display in the debugger.

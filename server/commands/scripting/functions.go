@@ -22,12 +22,13 @@ type functions struct {
 	// loads is the table of globals that a library sees while it is being loaded.
 	loads lua.Value
 
-	// keys and values are reused as the argument tables of brief functions, which cannot keep a reference to them.
+	// keys and values are reused as the argument tables of short, simple functions (see lua.Function.Brief), which cannot
+	// keep a reference to them.
 	keys, values *lua.Table
 
 	// loading is the library being loaded, to which server.register_function adds. It is nil at other times.
 	loading *library
-	// target is the set of libraries that loading will join.
+	// target is the set of libraries that the library being loaded will join.
 	target *Libraries
 	// deadline is when the current load times out. It is zero outside a load.
 	deadline time.Time

@@ -15,7 +15,7 @@ import (
 // a reply grows past measureFrom, a second writer, which discards its output, measures the whole reply first.
 type writer struct {
 	*resp.Writer
-	// c is nil in the measuring writer.
+	// c is the call being answered. It is nil in a writer that only measures the reply's size.
 	c *engine.Call
 	// bools is set if the script has chosen RESP3, so that Lua booleans are sent as booleans.
 	bools bool
@@ -26,7 +26,7 @@ type writer struct {
 	start int
 	// elements is the total declared length of the arrays, maps and sets started so far.
 	elements int
-	// dropped counts the bytes that the measuring writer has discarded.
+	// dropped counts the bytes discarded by a writer that only measures the reply's size.
 	dropped int
 	// checkAt is the reply size at which check is next called.
 	checkAt  int
@@ -75,7 +75,7 @@ func (w *writer) check() {
 // slotsMax limits how deeply a reply may nest. Depth is counted as Valkey counts it, in slots of the Lua C API's stack.
 const slotsMax = 7_990
 
-// value writes v. slots is the nesting depth of the enclosing tables, in the units of slotsMax.
+// value writes v. slots is the nesting depth of the enclosing tables, counted in Lua stack slots; see slotsMax.
 func (w *writer) value(v lua.Value, slots int) {
 	long := v.Kind() == lua.KindString && len(v.Text()) > measureFrom
 	if long && w.c == nil {

@@ -211,7 +211,7 @@ func (r *run) stop() {
 	r.call.StopListening()
 }
 
-// Stop implements engine.Scripts.
+// Stop ends the running script as SCRIPT KILL does, or returns why it cannot. It implements engine.Scripts.
 func (s *Scripts) Stop() error {
 	if err := s.run.unkillable(); err != nil {
 		return err

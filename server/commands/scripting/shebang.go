@@ -8,7 +8,8 @@ import (
 	"valkey/server/lua"
 )
 
-// flags are the flags that a script or function declares, plus the two derived flags silent and brief.
+// flags are the flags that a script or function declares, plus two derived ones: silent (no shebang) and brief (cannot
+// run for long).
 type flags uint8
 
 const (
@@ -55,8 +56,8 @@ func (f flags) of(main *lua.Function) flags {
 	return f
 }
 
-// command returns the flags that EVAL or FCALL has when it runs a script with the flags f. The parameter of holds the
-// command's declared flags.
+// command returns the command flags that EVAL or FCALL has when it runs a script with the flags f. The command's
+// declared flags are passed in the parameter named "of".
 func (f flags) command(of command.Flag) command.Flag {
 	if f.has(brief) {
 		of &^= command.Yields

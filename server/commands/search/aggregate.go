@@ -70,8 +70,8 @@ type aggregation struct {
 	readsAll bool
 
 	order *aggregate.Order
-	// total is the number of all matches if the pipeline would count them but presort gives it only the first rows.
-	// Otherwise it is 0.
+	// total is the number of all matches, if the reply needs that number but the pipeline sees only the top rows (see
+	// presort). Otherwise it is 0.
 	total int
 }
 
@@ -79,8 +79,8 @@ type aggregation struct {
 // rows are read before they count against the aggregation's memory limit.
 const presortedRowsMax = 1000
 
-// presort makes the index select the rows of a leading SORTBY where it can, so that the other matches are never read.
-// It returns the function that writes the reply.
+// presort lets the index do the sorting, where it can, if the pipeline begins with SORTBY. Only the top rows are then
+// read, not all matches. It returns the function that writes the reply.
 func (a *aggregation) presort(req *request) replier {
 	o := a.order
 	if o == nil || o.Rows > presortedRowsMax || req.Query.KNN != nil {

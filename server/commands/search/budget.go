@@ -31,7 +31,8 @@ func budgetOf(server *engine.Parts) int {
 type claim struct {
 	budget   *budget
 	headroom reclaim.Headroom
-	// most is the limit in bytes on all claims and cursors together, as it stood when the claim was made.
+	// most is the limit in bytes on all running aggregations and cursors together, as it stood when this claim was
+	// created.
 	most     int
 	held     atomic.Int64
 	exceeded atomic.Bool
@@ -41,7 +42,7 @@ func (m *module) newClaim() *claim {
 	return &claim{budget: &m.budget, headroom: m.server.Memory.Headroom(), most: budgetOf(m.server)}
 }
 
-// grow charges n more bytes to the claim, and reports whether both the budget and the process can afford them.
+// grow charges n more bytes to the command, and reports whether both the budget and the process can afford them.
 func (c *claim) grow(n int) bool {
 	c.held.Add(int64(n))
 	if c.budget.used.Add(int64(n)) > int64(c.most) && n > 0 {
@@ -51,7 +52,8 @@ func (c *claim) grow(n int) bool {
 	return c.headroom.Heap(n)
 }
 
-// growBy charges the estimated size of rows to the claim. It returns ErrNoRoom if they do not fit.
+// growBy charges the estimated size of rows to the command's share of the budget. It returns ErrNoRoom if they do not
+// fit.
 func (c *claim) growBy(rows ...search.Row) error {
 	const rowBytes, valueBytes = 128, 32
 	n := 0
@@ -67,8 +69,8 @@ func (c *claim) growBy(rows ...search.Row) error {
 	return nil
 }
 
-// end releases all of the claim's bytes. It returns err, replaced by the budget error if the command failed because the
-// budget was exceeded.
+// end releases all the memory that the command has charged to the budget. It returns err, replaced by the budget error
+// if the command failed because the budget was exceeded.
 func (c *claim) end(err error) error {
 	c.budget.used.Add(-c.held.Swap(0))
 	if err != nil && c.exceeded.Load() {

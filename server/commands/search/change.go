@@ -15,9 +15,9 @@ var definingCommands = []engine.Command{
 	AliasAdd, aliasAddIfMissing, AliasUpdate, AliasDel, aliasDelIfExists,
 }
 
-// change is one run of a command that changes definitions. Such a command may run several times, passing all admission
-// checks each time: in a cluster it first fetches the other shards' versions, and it deletes an index's keys a few at a
-// time.
+// change is one run of a command that changes index definitions. Such a command may run several times, and passes the
+// engine's usual checks each time: in a cluster it first fetches the other shards' definitions, and it deletes an
+// index's keys a few at a time.
 type change struct {
 	m    *module
 	c    *engine.Call
@@ -26,18 +26,20 @@ type change struct {
 	progress
 }
 
-// progress is the state that one run of a change passes to the next. It is a waiting.Task.
+// progress is the state that a command which changes index definitions carries from one of its runs to the next (see
+// [change]). It is a waiting.Task.
 type progress struct {
-	// cancel stops the goroutine that the next run waits for. It is nil if there is none.
+	// cancel stops the goroutine that must finish before the command runs again. It is nil if there is none.
 	cancel context.CancelFunc
-	// err is the error that the awaited goroutine returned. The next run fails with it.
+	// err is the error of the goroutine that the command has waited for. The command fails with it when it runs again.
 	err error
 
-	// heard holds the versions that the other shards have sent, until the next run merges them.
+	// heard holds the index definitions that the other shards have sent, until the command runs again and merges them.
 	heard []search.Version
-	// silent maps the id of each node that failed to send its versions to the error.
+	// silent holds, by node id, the error of each node that failed to send its index definitions.
 	silent map[string]error
-	// outdated is the error that names a shard which does not exchange versions, or nil if none is known.
+	// outdated is an error that names a shard which cannot exchange timestamped index definitions, or nil if no such shard
+	// is known.
 	outdated error
 
 	// purging is the index whose keys are being deleted, first on the other shards and then here.
@@ -68,7 +70,8 @@ func changing(run func(*change) error) engine.Handler {
 			ch.consult()
 			return nil
 		}
-		// A version that cannot be merged is logged by the node that has it, when that node sends it in its rounds.
+		// Ignore a definition that cannot be merged. The node that has it logs the error when its background repair
+		// (rounds.go) sends it.
 		_, _ = m.merge(c, ch.heard)
 		ch.heard = nil
 		return run(ch)
@@ -139,16 +142,16 @@ func recordChangeIn(c *engine.Call, db int, words ...string) {
 	c.EffectIn(db, argv...)
 }
 
-// stampNow records the version time of a subject that a client has just changed. The time is later than the previous
-// version's, even if the nodes' clocks disagree.
+// stampNow records the time at which a client has changed the index, alias or word list s. The time is later than that
+// of the previous change, even if the nodes' clocks disagree.
 func (m *module) stampNow(c *engine.Call, s search.Subject) {
 	v, _ := m.Version(c.Client.DB, s)
 	v.Ms = max(c.Wall().Ms(), v.Ms+1)
 	m.stamp(c, v)
 }
 
-// stamp records and propagates the time of v, in a cluster. It does nothing for a replayed command, since a primary's
-// stream and the append-only file carry their own stamps.
+// stamp records and propagates the time at which the definition v changed, in a cluster. It does nothing for a replayed
+// command, since a primary's stream and the append-only file already carry those times.
 func (m *module) stamp(c *engine.Call, v search.Version) {
 	if c.Server.Clustered() && !c.Client.Replays {
 		m.Stamp(c.Client.DB, v)

@@ -146,7 +146,8 @@ func (m *module) limitsFor(call *engine.Call) schema.Limits {
 		Dimensions: int(c.SearchMaxVectorDimensions), M: int(c.SearchMaxVectorM),
 		EFConstruction: int(c.SearchMaxVectorEfConstruction), EFRuntime: int(c.SearchMaxVectorEfRuntime),
 		Lenient: m.asRedis(),
-		// A definition sent by another shard (FT._SHARD) must keep its exact words, or the two shards would disagree.
+		// WholeJSONTags adds words to the definition. One sent by another shard (FT._SHARD) must stay exactly as it is, or
+		// the two shards would disagree.
 		WholeJSONTags: m.asRedis() && call.Cmd.Parent == nil,
 	}
 }

@@ -14,7 +14,7 @@ import (
 const (
 	// cursorsMax is the most open cursors that one index may have.
 	cursorsMax = 128
-	// cursorBytesMax bounds the memory of all cursors together. A smaller budget takes precedence.
+	// cursorBytesMax bounds the memory of all cursors together. If [budgetOf] returns less, that limit applies.
 	cursorBytesMax = 1 << 30
 
 	// cursorIDMax keeps ids within the integers that JavaScript and Lua represent exactly.
@@ -78,7 +78,7 @@ type cursors struct {
 	server  *engine.Parts
 	indexes *search.Registry
 	budget  *budget
-	// open is set while any cursor is open.
+	// open is an engine state bit that is set while any cursor is open.
 	open state.Set
 
 	byID   map[int]*cursor

@@ -96,9 +96,10 @@ func (s dropSyntax) run(ch *change) error {
 	})
 }
 
-// dropOnOlder returns the commands that drop the index on a node without version support, whose index of that name may
-// have other prefixes. Unless the client may write every key, the drop is preceded by an FT._SHARD INFO, which fails if
-// that node's definition is not the one dropped here.
+// dropOnOlder returns the commands that drop the index on an older node, which does not version its index definitions
+// (see search.Version). That node's index of the same name may have other prefixes. So unless the client may write
+// every key, the drop is preceded by an FT._SHARD INFO, which fails if that node's definition is not the one dropped
+// here.
 func (ch *change) dropOnOlder(name string, ix *search.Index) [][]string {
 	drop := []string{shardCommand, "DROP", name}
 	switch {

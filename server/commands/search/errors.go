@@ -94,7 +94,7 @@ const (
 	errPurgeInterrupted = resp.Error("ERR the index was dropped or replaced while its keys were being deleted")
 	errPurgeCannotWait  = resp.Error("ERR a transaction or script cannot delete the keys of an index on other shards")
 
-	// unknownSubcommand begins the reply of a node whose release lacks a part of FT._SHARD.
+	// unknownSubcommand begins the error from a node whose release lacks a subcommand of FT._SHARD.
 	unknownSubcommand = "ERR unknown subcommand"
 )
 
@@ -113,7 +113,7 @@ func errShard(t *target, why error) error {
 	return resp.Error(fmt.Sprintf("CLUSTERDOWN No result from the node %s: %v", t.address, why))
 }
 
-// errUnspread returns the error for a change of the definitions that has not reached node t.
+// errUnspread returns the error for a change of the index definitions that has not reached node t.
 func errUnspread(t *target, why error) error {
 	return resp.Error(fmt.Sprintf("ERR the command has taken effect on some shards only, and can be repeated. "+
 		"The node %s is left out: %v", t.address, why))

@@ -9,8 +9,9 @@ import (
 const dictionariesStay engine.Caveat = "A flush has left the dictionaries of FT.DICTADD, which RediSearch would end, " +
 	"because all shards share them. FT.SPELLCHECK goes on using their words until FT.DICTDEL removes those"
 
-// AfterFlush implements engine.Dictionaries. It propagates each dictionary's state after the flush explicitly, so that
-// replicas and the AOF end up with the same words whatever their release or the name of their module.
+// AfterFlush implements engine.Dictionaries. After a flush it explicitly propagates the contents of each FT.DICTADD
+// dictionary, so that replicas and the AOF end up with the same words, whatever their release and whatever name the
+// module was loaded under.
 func (m *module) AfterFlush(c *engine.Call, first, last int) {
 	for db, s := range m.Dictionaries(first, last) {
 		if c.Server.Clustered() {

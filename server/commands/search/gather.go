@@ -57,7 +57,8 @@ type round struct {
 	covered bool
 }
 
-// newRound prepares an attempt at req with the current view of the cluster. The caller holds the engine lock.
+// newRound prepares one attempt to answer req from all shards, using the current view of the cluster. The caller holds
+// the engine lock.
 func (m *module) newRound(req *request) *round {
 	v := routing.View(m.server)
 	r := &round{

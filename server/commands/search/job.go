@@ -41,7 +41,7 @@ func (j *job) End() { j.cancel() }
 // lock.
 func inline(c *engine.Call) bool { return c.Server.Workers == nil || !c.MayDefer() || c.Client.Replays }
 
-// enter takes a turn at ix for the command, so that it sees all earlier writes. See search.Turn.
+// enter queues the command behind the pending changes of ix, so that it sees all earlier writes. See search.Turn.
 func enter(c *engine.Call, ix *search.Index) *search.Turn {
 	return ix.Enter(search.Access{Inline: inline(c)})
 }

@@ -13,12 +13,12 @@ import (
 	"valkey/server/search/schema"
 )
 
-// shardVersions replies with the versions of the database's definitions, or with nil if their digest equals the given
-// one:
+// shardVersions replies with the database's index definitions and tombstones, each with the time of its last change. It
+// replies with nil if their digest equals the given one:
 //
 //	FT._SHARD VERSIONS digest
 //
-// The reply is the digest of the versions, followed by the words of search.AppendVersions.
+// Otherwise the reply is this node's digest, followed by the definitions as search.AppendVersions encodes them.
 var shardVersions = engine.Command{
 	Spec: command.Spec{
 		Name: "versions", Since: since, DocFlags: command.DocSyscmd,
@@ -92,7 +92,8 @@ func mayWriteAll(c *engine.Call) bool {
 	return c.Client.User == nil || c.Front.Users.CheckPrefixes(c.Client.User, r, allKeys, command.Update)
 }
 
-// merge applies the versions that supersede this node's, and reports whether a definition has changed.
+// merge applies those of the given versions of definitions that are newer than this node's own, and reports whether any
+// definition has changed.
 func (m *module) merge(c *engine.Call, versions []search.Version) (changed bool, err error) {
 	return m.applyAll(c, versions, func(v search.Version) bool {
 		own, known := m.Version(c.Client.DB, v.Subject)
@@ -100,8 +101,8 @@ func (m *module) merge(c *engine.Call, versions []search.Version) (changed bool,
 	})
 }
 
-// adopt is like merge, but replaces this node's definitions with versions whatever their times. It leaves no tombstones
-// for the definitions that it removes.
+// adopt is like merge, but replaces this node's definitions with the given versions even if those are older. It leaves
+// no tombstones for the definitions that it removes.
 func (m *module) adopt(c *engine.Call, versions []search.Version) (changed bool, err error) {
 	given := bySubject(versions)
 	for _, own := range m.Versions(c.Client.DB) {
@@ -195,7 +196,7 @@ func (m *module) applyIndex(c *engine.Call, v search.Version) (changed bool, err
 	return true, nil
 }
 
-// undefine removes the index, alias or list s, and reports whether it existed.
+// undefine removes the index, alias or word list s, and reports whether it existed.
 func (m *module) undefine(c *engine.Call, s search.Subject) bool {
 	db := c.Client.DB
 	switch own, _ := m.Version(db, s); {

@@ -86,8 +86,8 @@ func (o *options) useDialect(n int) {
 	o.words = append(o.words, "DIALECT", strconv.Itoa(n))
 }
 
-// admitVectors switches to dialect 2 if dialect 1 is only the configured default. RediSearch has no vector queries in
-// dialect 1, so such a query must have been written for a later dialect.
+// admitVectors is called for a vector query. It switches to dialect 2 if dialect 1 is only the configured default:
+// RediSearch has no vector queries in dialect 1, so the query must have been written for a later dialect.
 func (o *options) admitVectors() {
 	if o.Dialect == 1 && !o.namesDialect {
 		o.useDialect(defaultDialect)
@@ -151,7 +151,7 @@ func (o *options) take(args *schema.Args) (taken bool, err error) {
 	return true, err
 }
 
-// takeMatching reads the values of an option that narrows or ranks the matches.
+// takeMatching parses the values of option if it is one that narrows or ranks the matches, and reports whether it is.
 func (o *options) takeMatching(option string, args *schema.Args) (taken bool, err error) {
 	switch option {
 	case "NOSTOPWORDS":

@@ -54,8 +54,8 @@ func deleteSlice(c *engine.Call, ix *search.Index, cursor string) (next string) 
 	return next
 }
 
-// purge deletes the keys of ix on all shards. While done is false, the handler must return err; if that is nil, the
-// command runs again to continue.
+// purge deletes the keys of ix on all shards. If done is false, the command's handler must return err at once. If err
+// is nil, the command then runs again to continue the purge.
 func (ch *change) purge(ix *search.Index) (done bool, err error) {
 	if err := permit(ch.c, ix.Schema.Prefixes, command.Update); err != nil {
 		return false, err

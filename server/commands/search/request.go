@@ -24,7 +24,8 @@ type request struct {
 	stream func(ctx context.Context, w *resp.Writer, rows iter.Seq[search.Row]) error
 	// claim counts the memory of an aggregation, and is nil for other queries.
 	claim *claim
-	// keep becomes job.keep. An aggregation uses it to register its cursor under the engine lock.
+	// keep, unless nil, runs under the engine lock once the query has succeeded. An aggregation uses it to register its
+	// cursor.
 	keep func() error
 }
 
@@ -58,7 +59,7 @@ func (o *options) request(ix *search.Index, source string) (*request, error) {
 // replier writes the reply for a result, outside the engine lock. ctx ends at the command's timeout.
 type replier func(ctx context.Context, w *resp.Writer, res *search.Result) error
 
-// streamResult is the replier of a request that has a stream.
+// streamResult is a [replier] that passes an already collected result to req.stream.
 func (req *request) streamResult(ctx context.Context, w *resp.Writer, res *search.Result) error {
 	return req.stream(ctx, w, slices.Values(res.Rows))
 }
@@ -71,8 +72,8 @@ type finder func(ctx context.Context) (*search.Result, error)
 
 func (m *module) answersAlone(req *request) bool { return req.options.localOnly || m.isLocal(req.ix) }
 
-// finder returns the function that computes req's result, from all shards in a cluster. It takes the request's turn at
-// the local index at once, so the caller must hold the engine lock.
+// finder returns the function that computes req's result, from all shards in a cluster. The request gets its place in
+// the local index's queue (see search.Turn) at once, so the caller must hold the engine lock.
 func (m *module) finder(c *engine.Call, req *request) (finder, error) {
 	switch {
 	case m.answersAlone(req):
@@ -84,8 +85,8 @@ func (m *module) finder(c *engine.Call, req *request) (finder, error) {
 	return m.gather(req), nil
 }
 
-// search returns this node's rows for part. An aggregation may read every document, so its rows are charged to the
-// memory budget as they are read.
+// search runs part, this node's share of the query, and returns its rows. An aggregation may read every document, so
+// its rows are charged to the memory budget as they are read.
 func (req *request) search(ctx context.Context, turn *search.Turn, part *search.Request) (*search.Result, error) {
 	if req.claim == nil || req.isOrdered() {
 		return turn.Search(ctx, part)

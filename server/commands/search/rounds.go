@@ -19,17 +19,18 @@ import (
 	"valkey/server/search"
 )
 
-// rounds is the state of the background repair that makes the definitions in a cluster converge. A primary that has
-// slots and any version visits the other primaries in turn, and sends each the versions that it lacks.
+// rounds is the state of the background repair that makes the search index definitions in a cluster converge. A primary
+// that has slots and any [search.Version] (a timestamped definition or tombstone) visits the other primaries in turn,
+// and sends each the versions that it lacks.
 type rounds struct {
 	visiting bool
-	// lastMs is the time at which step last looked for a node to visit.
+	// lastMs is the time at which step last looked for a node to exchange index definitions with.
 	lastMs clock.Instant
-	// visits holds the outcome of the last visit to each node, keyed by node id.
+	// visits holds the outcome of the last exchange of index definitions with each node, keyed by node id.
 	visits map[string]visited
 }
 
-// visited is the outcome of the last visit to a node, which decides when the next one is due.
+// visited is the outcome of the last exchange of index definitions with a node, which decides when the next one is due.
 type visited struct {
 	atMs    clock.Instant
 	pauseMs int64
@@ -39,17 +40,19 @@ type visited struct {
 }
 
 const (
-	// roundPauseMs is the minimum time between any two visits, and visitPauseMs between two visits to the same node.
+	// roundPauseMs is the minimum time between any two visits (which bring another node's index definitions up to date),
+	// and visitPauseMs between two visits to the same node.
 	roundPauseMs = 100
 	visitPauseMs = 1000
-	// refusedPauseMs replaces visitPauseMs for a node that has refused a visit, since each refusal shows up in its logs
-	// and counters.
+	// refusedPauseMs replaces visitPauseMs for a node that has refused to exchange index definitions, since each refusal
+	// shows up in its logs and counters.
 	refusedPauseMs = 10_000
-	// visitTimeout bounds how long a silent node delays the visits of the others.
+	// visitTimeout bounds how long a silent node delays the exchange of index definitions with the others.
 	visitTimeout = 3 * time.Second
 )
 
-// step steps the registry, and begins a visit if one is due.
+// step lets the index registry do its background work, and begins to synchronize index definitions with another node if
+// that is due.
 func (m *module) step(waiting.Run) (nextMs clock.Instant, more bool) {
 	r, now := &m.rounds, m.server.Now()
 	if m.server.Clustered() && !r.visiting && now-r.lastMs >= roundPauseMs {
@@ -59,7 +62,8 @@ func (m *module) step(waiting.Run) (nextMs clock.Instant, more bool) {
 	return m.Registry.Step()
 }
 
-// beginVisit starts a visit to the due primary that was visited least recently, so a new node comes first.
+// beginVisit starts to exchange index definitions with one of the primaries for which that is due: the one visited
+// least recently, so a new node comes first.
 func (m *module) beginVisit(nowMs clock.Instant) {
 	v, r := routing.View(m.server), &m.rounds
 	if v == nil || m.server.Workers == nil || v.Myself.Slots.Empty() || m.server.States.Any(state.Loading|state.Replica) {
@@ -119,7 +123,7 @@ func isRefusal(err error) bool {
 	return ok && (reply == errPrefix || slices.Contains([]string{"ERR", "NOAUTH", "NOPERM", "WRONGPASS"}, code))
 }
 
-// visit brings one database of a node up to date. It runs outside the engine lock.
+// visit brings the search index definitions in database db of node t up to date. It runs outside the engine lock.
 func (m *module) visit(ctx context.Context, t *target, db int) error {
 	var digest string
 	m.server.Workers.Hold(func() { digest = m.Digest(db) })
@@ -150,7 +154,8 @@ func (m *module) visit(ctx context.Context, t *target, db int) error {
 	return err
 }
 
-// differ reports whether theirs differs from own, ignoring tombstones in theirs for subjects that own does not know.
+// differ reports whether theirs differs from own, ignoring tombstones in theirs for indexes, aliases or word lists that
+// own does not know.
 func differ(own, theirs []search.Version) bool {
 	known := bySubject(own)
 	theirs = slices.DeleteFunc(slices.Clone(theirs), func(v search.Version) bool {
@@ -160,8 +165,8 @@ func differ(own, theirs []search.Version) bool {
 	return !slices.Equal(search.AppendVersions(nil, own), search.AppendVersions(nil, theirs))
 }
 
-// greet creates every index on a node that has no version support and no slots yet. The caller leaves such a node alone
-// if it has slots, since it may know of a drop that this node has missed.
+// greet creates every index on a node that cannot exchange versioned index definitions and has no slots yet. The caller
+// skips such a node if it has slots, since it may have seen an index dropped that this node still has.
 func (t *target) greet(ctx context.Context, db int, versions []search.Version) (err error) {
 	for _, v := range versions {
 		if v.IsIndex() && !v.IsTombstone() {

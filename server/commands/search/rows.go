@@ -39,7 +39,8 @@ var shardRows = engine.Command{
 	Run: handler((*module).rows),
 }
 
-// Options that release 0.3 lacks, but may safely ignore, are sent as LOAD of these field names, which no document has.
+// Pseudo field names for options that release 0.3 lacks, but may safely ignore. Such an option is sent to a shard as a
+// LOAD of its name, which an old shard treats as a field that no document has.
 const (
 	wishScores       = "\x00scores"
 	wishUnscoredTags = "\x00unscored tags"

@@ -37,7 +37,7 @@ func (n *queryCounts) count(err error) {
 
 type field = report.Field[*module]
 
-// total returns an INFO field whose value is the sum of the callback of over all indexes.
+// total returns an INFO field that calls the given function on every index and sums the results.
 func total(name string, of func(*search.Index) int) field {
 	return field{Name: name, Value: func(m *module) any { return m.sum(of) }}
 }

@@ -25,8 +25,8 @@ func (m *module) spreads(c *engine.Call) bool {
 		slices.ContainsFunc(routing.View(c.Server).Nodes, m.otherPrimary)
 }
 
-// consult fetches the other shards' versions of the definitions and then runs the command again, so that it is checked
-// against everything they know.
+// consult fetches the other shards' versions of the index definitions and then runs the command again, so that the
+// command is validated against the definitions of the whole cluster.
 func (ch *change) consult() {
 	targets := ch.m.targets(ch.m.otherPrimary)
 	db := ch.db
@@ -51,7 +51,7 @@ func (ch *change) consult() {
 // holdings is a node's answer to FT._SHARD VERSIONS: the definitions that it has in one database.
 type holdings struct {
 	digest string
-	// versions is nil if the node's digest equals the one that it was sent.
+	// versions is nil if the node's digest equals the digest in the request, so that there is nothing to merge.
 	versions []search.Version
 }
 
@@ -72,7 +72,7 @@ func (t *target) holdings(ctx context.Context, db int, digest string) (h holding
 }
 
 // lacksVersions reports whether a node's error shows that it accepts only FT._SHARD CREATE and DROP. Either its release
-// has no versions, or its ACL rules were written for such a release.
+// cannot exchange timestamped definitions, or its ACL rules were written for such a release.
 func lacksVersions(err error) bool {
 	reply, ok := errors.AsType[resp.Error](err)
 	return ok && (reply == errPrefix || strings.HasPrefix(string(reply), unknownSubcommand) ||
@@ -82,14 +82,16 @@ func lacksVersions(err error) bool {
 // notice describes a change of the definitions that is to be announced to the other shards. changed is false if this
 // node had nothing to change.
 type notice struct {
-	// name is the name of the subject. All versions with that name are sent to the other shards.
+	// name is the name of the changed index, alias or word list. All definitions and tombstones with that name are sent to
+	// the other shards.
 	name    string
 	changed bool
 	// unchanged is the error that the client gets if no node has changed anything.
 	unchanged error
 	// reply writes the reply on success. Nil means OK.
 	reply func(*resp.Writer)
-	// older holds the commands to send to a node that lacks versions. It is nil if no commands can make the change there.
+	// older holds the commands to send to a node that cannot exchange timestamped definitions. It is nil if no commands
+	// can make the change there.
 	older [][]string
 }
 
@@ -124,8 +126,9 @@ func (ch *change) announce(n notice) error {
 	}})
 }
 
-// sender returns a function that sends n to the other shards, outside the engine lock, and reports whether any of them
-// changed. A shard that did not answer consult fails at once, instead of being waited for a second time.
+// sender returns a function that sends the change n to the other shards, outside the engine lock, and reports whether
+// any of them changed. A shard that did not answer earlier, in [change.consult], fails at once instead of being waited
+// for again.
 func (ch *change) sender(n notice) func(context.Context) (changed bool, err error) {
 	targets := ch.m.targets(ch.m.otherPrimary)
 	db := ch.db
@@ -161,7 +164,8 @@ func (t *target) doAll(ctx context.Context, db int, commands [][]string) (change
 	return v.Int == 1, nil
 }
 
-// unspread returns an error for the first required target that a change has not reached, or nil.
+// unspread returns an error for the first node that a change of definitions has failed to reach, or nil. Nodes whose
+// shard has no slots do not count.
 func unspread(targets []*target, errs []error) error {
 	for i, t := range targets {
 		if errs[i] != nil && !t.optional() {

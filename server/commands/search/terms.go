@@ -58,8 +58,8 @@ type termQuery struct {
 // terms is the answer to a termQuery.
 type terms struct {
 	documents int
-	// lists has one map for the field, or one for each word of the query. A map gives the number of documents that have
-	// each similar word; for tags that number is always 0.
+	// lists has a single map with the tags of a field, or else one map of spelling suggestions for each word of the query.
+	// A map gives the number of documents that have each suggestion; for tags that number is always 0.
 	lists []map[string]int
 }
 

@@ -134,8 +134,8 @@ func fillCommon(ed *store.Edit, all []sets.Set) {
 // lookMax is the most sets for which a union is computed by looking each member up in the earlier sets.
 const lookMax = 4
 
-// anywhere iterates over the union, skipping the members that an earlier set has. It returns nil for more than lookMax
-// sets, and if all sets are intsets, whose union must come in ascending order.
+// anywhere iterates over the union of all, skipping the members that an earlier set has. It returns nil if there are
+// more than lookMax sets, or if all are intsets, whose union must come in ascending order.
 func anywhere(all []sets.Set) iter.Seq[packed.Element] {
 	if len(all) > lookMax || !slices.ContainsFunc(all, func(s sets.Set) bool { return !s.Ints() }) {
 		return nil

@@ -134,7 +134,8 @@ type removals struct {
 	argv [][]byte
 }
 
-// take adds one popped member. text must be r.text with that member appended.
+// take adds one popped member to the reply, and to the SREM that is replicated. text must be r.text with that member
+// appended.
 func (r *removals) take(text []byte) {
 	member := text[len(r.text):]
 	r.c.Reply.Bulk(member)

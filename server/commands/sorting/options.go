@@ -10,7 +10,8 @@ import (
 
 // options holds the options of SORT.
 type options struct {
-	// total breaks ties between equal weights by the elements themselves, because a set's order differs between servers.
+	// total makes the order total: equal weights are ordered by the elements themselves, because a set's iteration order
+	// differs between servers.
 	total bool
 	// by is the BY pattern. If it is empty, the elements are their own weights.
 	by  pattern

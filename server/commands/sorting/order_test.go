@@ -23,7 +23,7 @@ func TestSort(t *testing.T) {
 				case 0:
 					text += ".0" // The same number as another element, but different text.
 				case 1:
-					text = fmt.Sprintf("%.9f", rng.NormFloat64()) // Longer than the eight bytes that a rank holds.
+					text = fmt.Sprintf("%.9f", rng.NormFloat64()) // Longer than the eight bytes of item.rank.
 				}
 				l.items = append(l.items, item{at: len(l.text), len: int32(len(text))})
 				l.text = append(l.text, text...)

@@ -126,7 +126,8 @@ func windowOption(c *engine.Call, i int, to *int64, most int64, unit string) (er
 	return err
 }
 
-// XIdmpRecord records that an entry is a producer's message. Redis writes this command into its append-only files.
+// XIdmpRecord records the producer ID and message ID under which a stream entry was added, so that a repeated XADD is
+// recognized. Redis writes this command into its append-only files.
 var XIdmpRecord = engine.Command{
 	Spec: command.Spec{
 		Name: "xidmprecord", Group: command.GroupStream, Since: "8.6.2",
@@ -158,8 +159,8 @@ func recordMessage(c *engine.Call) error {
 	s := streams.Of(w.Entry().Value())
 	switch known, ok := s.Recall(producer, message, c.Wall().Ms()); {
 	case c.Client.Replays:
-		// Skip the checks for a replayed command: its entry may have been deleted since, and this server's window may differ
-		// from the primary's.
+		// Skip the checks for a replayed command: its entry may have been deleted since, and this server may remember message
+		// IDs for a different time than the primary.
 	case !s.Has(id):
 		return errRecordEntry
 	case ok && known != id:
@@ -178,7 +179,8 @@ func openExisting(c *engine.Call) (engine.Write, error) {
 	return w, err
 }
 
-// noted ends a write, replicates it as note (see producerArg), and replies OK.
+// noted ends a write, replicates it as the command in note, and replies OK. That command is a special XACK, which has
+// no effect in Valkey; see producerArg.
 func noted(c *engine.Call, w *engine.Write, note [][]byte) error {
 	c.Effect(note...)
 	w.Noted(1)
@@ -186,15 +188,16 @@ func noted(c *engine.Call, w *engine.Write, note [][]byte) error {
 	return nil
 }
 
-// replayNote handles an XACK for a group that does not exist. If it comes from the primary or the AOF and is a note
-// (see producerArg), the note is applied.
+// replayNote handles an XACK for a group that does not exist. If it comes from the primary or the AOF and encodes the
+// state of idempotent producers (see producerArg), that state is applied.
 func replayNote(c *engine.Call, w *engine.Write) {
 	if !c.Client.Replays || !w.Exists() {
 		return
 	}
 	id, err := exactID(c.Argv[3])
 	if e, ok := streams.ReadNote(c.Argv[2], id); ok && err == nil {
-		// The error is ignored: Add fails only for an element that contradicts earlier ones, which a note never does.
+		// The error is ignored: Add fails only for an element that contradicts earlier ones, which a replicated producer
+		// record never does.
 		_ = streams.Kind{}.Add(w.Edit(streams.Kind{}), e)
 		w.Noted(1)
 	}

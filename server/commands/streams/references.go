@@ -38,8 +38,8 @@ func (r *references) take(c *engine.Call, i int) bool {
 	return *r != unstated
 }
 
-// release acknowledges ids in all groups of s and records the XACK effects. It returns the number of pending entries
-// removed.
+// release acknowledges ids in all consumer groups of s, and propagates that as XACK commands. It returns the number of
+// pending entries removed.
 func release(c *engine.Call, s streams.Stream, ids []streams.ID) (n int) {
 	var acked []streams.ID
 	for g := range s.EachGroup {
@@ -55,11 +55,11 @@ func release(c *engine.Call, s streams.Stream, ids []streams.ID) (n int) {
 	return n
 }
 
-// idsPerEffect is how many IDs one effect names at most.
+// idsPerEffect is the most entry IDs in one command that is propagated to the replicas and the AOF.
 const idsPerEffect = 1024
 
-// tellIDs records effects that consist of words followed by ids, split into batches of idsPerEffect. With no ids it
-// records nothing.
+// tellIDs propagates commands that consist of words followed by ids, at most idsPerEffect ids in each. With no ids it
+// propagates nothing.
 func tellIDs(c *engine.Call, ids []streams.ID, words ...[]byte) {
 	if !c.WantsEffects() {
 		return

@@ -99,7 +99,7 @@ func (d *deletion) delete(s streams.Stream, id streams.ID) int64 {
 	return replyDeleted
 }
 
-// end finishes the write and records its effects. With DELREF, it first removes the IDs in asked from all pending
+// end finishes the write and records what to propagate. With DELREF, it first removes the IDs in asked from all pending
 // lists. acks is the number of acknowledgements that the command has made so far.
 func (d *deletion) end(c *engine.Call, w *engine.Write, s streams.Stream, asked []streams.ID, acks int) {
 	c.NoEffect()

@@ -166,8 +166,8 @@ var (
 	wordSet       = []byte("SET")
 )
 
-// effect records the SET with an absolute expiry time and without GET. A condition can stay, since it will hold on a
-// replica as it did here, but conditions that Valkey lacks are dropped.
+// effect propagates the SET to replicas and the AOF, with an absolute expiry time and without GET. A condition can
+// stay, since it will hold on a replica as it did here, but conditions that Valkey lacks are dropped.
 func (o *options) effect(c *engine.Call, at int64) {
 	switch {
 	case !c.WantsEffects():
@@ -189,7 +189,7 @@ func (o *options) effect(c *engine.Call, at int64) {
 	}
 }
 
-// effectPlain records the SET without its condition.
+// effectPlain propagates the SET, without its condition, to replicas and the AOF.
 func (o *options) effectPlain(c *engine.Call, at int64) {
 	switch {
 	case o.Timed():
@@ -201,7 +201,7 @@ func (o *options) effectPlain(c *engine.Call, at int64) {
 	}
 }
 
-// effectSetAt records a SET of the command's first key to value, with PXAT at.
+// effectSetAt propagates a SET of the command's first key to value, with the option PXAT at, to replicas and the AOF.
 func effectSetAt(c *engine.Call, value []byte, at int64) {
 	if c.WantsEffects() {
 		c.Effect(wordSet, c.Argv[1], value, wordPXAT, strconv.AppendInt(nil, at, 10))
