@@ -57,8 +57,8 @@ type Check struct {
 	// Client to Import are the row's rules, one for each Origin. A nil rule lets the command pass. The rules for EXEC,
 	// scripts, modules and the append-only file can only proceed or refuse, since those commands cannot wait.
 	Client, Retry, Exec, Script, Module, Primary, AOF, Import Rule
-	// Parallel replaces Client for a read under the shared lock. If it is nil, reads take the exclusive lock while the row
-	// is armed.
+	// Parallel replaces the Client rule for a read under the shared lock. If it is nil, reads take the exclusive lock
+	// while any state in When is set.
 	Parallel ParallelRule
 }
 
@@ -69,8 +69,8 @@ func (k *Check) cells() [origins]Rule {
 	return [origins]Rule{k.Client, k.Retry, k.Exec, k.Script, k.Module, k.Primary, k.AOF, k.Import}
 }
 
-// Stage orders the rows, and so decides which error a client gets if several apply. Within a stage, the engine's rows
-// come first, followed by those of features in the order in which they were added.
+// Stage orders the checks (rows) of the admission table, and so decides which error a client gets if several apply.
+// Within a stage, the engine's rows come first, followed by those of features in the order in which they were added.
 type Stage uint8
 
 // The stages, in Valkey's order.
@@ -109,7 +109,7 @@ const (
 	drop
 )
 
-// Proceed passes the command on to the next row.
+// Proceed passes the command on to the next admission check.
 func Proceed() Verdict { return Verdict{} }
 
 // Refuse answers the command with an error. A nil error is Proceed.
@@ -141,15 +141,15 @@ func Wait() Verdict { return Verdict{action: wait} }
 // Pause is Wait for a pause or a failover. As in Valkey, the command is dropped if its client disconnects.
 func Pause() Verdict { return Verdict{action: wait, droppable: true} }
 
-// WaitOwed is Wait for a command that the server will answer soon: see session.Client.Owed. If line is not nil, the
-// command stays in that queue until a Stepper resumes it.
+// WaitOwed is like [Wait], for a command that the server itself delays and will answer soon; see session.Client.Owed.
+// If line is not nil, the command stays in that queue until an end-of-batch hook ([Stepper]) resumes it.
 func WaitOwed(line *waiting.Line) Verdict { return Verdict{action: wait, owed: true, line: line} }
 
 // Drop ends the command without a reply, for a client that is being closed.
 func Drop() Verdict { return Verdict{action: drop} }
 
-// Traits are state bits that describe a single call rather than the server. Each is cheap to compute, and is set
-// whenever an admission row that it arms could refuse or delay the call.
+// Traits are state bits that describe a single call rather than the server. Each is cheap to compute and enables
+// certain admission checks. It is set whenever one of those checks could refuse or delay the call.
 const (
 	traitUnverified state.Set = state.FirstTrait << iota // The request may be invalid, or names a script.
 	traitProtected                                       // The command is DEBUG or MODULE.
@@ -217,15 +217,16 @@ type admission struct {
 }
 
 type column struct {
-	// armedBy is the union of When over the rows that have a rule in this column.
+	// armedBy is the union of Check.When over the rows that have a rule in this column. If none of these states is set, no
+	// rule runs.
 	armedBy state.Set
-	// rowsOf maps the number of a state's bit to the rows that the state arms and that have a rule in this column.
+	// rowsOf maps the number of a state's bit to the rows that the state enables and that have a rule in this column.
 	rowsOf [64]rowSet
 	// rules is indexed by row, and is nil where the cell is empty.
 	rules [checksMax]Rule
 }
 
-// armed returns the rows that have a rule in this column and are armed by at least one of states.
+// armed returns the rows that have a rule in this column and are enabled by at least one of states; see Check.When.
 func (col *column) armed(states state.Set) (rows rowSet) {
 	for states &= col.armedBy; states != 0; states &= states - 1 {
 		rows |= col.rowsOf[bits.TrailingZeros64(uint64(states))]
@@ -258,7 +259,8 @@ func (a *admission) add(rows ...Check) {
 	}
 }
 
-// admit runs the armed rules of a column from the top, and returns the first verdict other than Proceed.
+// admit runs, in order, the currently enabled admission rules for commands of the origin from, and returns the first
+// verdict other than Proceed.
 func (e *Engine) admit(c *Call, from Origin) Verdict {
 	col := &e.admission.columns[from]
 	for row := range col.armed(e.States.Current() | c.traits()).all {

@@ -41,25 +41,27 @@ var originNames = []string{
 	engine.FromModule: "module", engine.FromPrimary: "primary", engine.FromAOF: "AOF", engine.FromImport: "import",
 }
 
-// situation is a state of the server in which one row of the admission table objects to a probe: a command that only
-// notes that it has run.
+// situation is a state of the server in which one admission check objects to the probe, a dummy command that only notes
+// that it has run.
 type situation struct {
-	// call is the probe's command line; "probe k" by default.
+	// call is the command line of the probe, the test's dummy command; "probe k" by default.
 	call string
-	// flags are the probe's flags; Write and DenyOOM by default.
+	// flags are the flags of the probe, the test's dummy command; Write and DenyOOM by default.
 	flags command.Flag
-	// prepare runs commands beforehand. arm runs inside a command, just before the probe is admitted.
+	// prepare runs commands beforehand. arm runs inside a command, just before the probe (the test's dummy command) goes
+	// through the admission checks.
 	prepare func(*trial)
 	arm     func(*trial, *engine.Call)
-	// trace names the side effect of a rule that has let the probe run, or returns "" if there was none.
+	// trace names the side effect of an admission rule that has let the dummy command run, or returns "" if there was
+	// none.
 	trace func(*trial) string
-	// options are those with which a module calls the probe; AsScript is always added.
+	// options are used when a module calls the probe, the test's dummy command. AsScript is always added.
 	options engine.CallOptions
-	// impossible lists the origins that no command can have in this state.
+	// impossible lists the origins (client, script, AOF and so on) from which no command can come in this situation.
 	impossible []engine.Origin
 }
 
-// trial is a server with every feature attached, on which one cell of the admission table is tried.
+// trial is a server with every feature attached, on which one admission check is tried against one origin of a command.
 type trial struct {
 	*enginetest.Server
 	router       *routing.Router
@@ -68,10 +70,10 @@ type trial struct {
 	// allowance is how many bytes the store may allocate.
 	allowance int
 
-	// client sends the probe.
+	// client sends the probe, the test's dummy command.
 	client *session.Client
 	onArm  func(*engine.Call)
-	// blocks makes the probe block for the key "wake", unless it is being retried.
+	// blocks makes the probe, the test's dummy command, block on the key "wake", unless it is being retried.
 	blocks bool
 	ran    bool
 }
@@ -263,7 +265,8 @@ func (x *trial) send(cl *session.Client, calls ...string) {
 	}
 }
 
-// probe sends the probe command from the given origin, directly after the command ARM.
+// probe sends the test's dummy command from the given origin. It runs directly after ARM, the test command that sets up
+// the situation.
 func (x *trial) probe(from engine.Origin, call string, o engine.CallOptions) (loadErr error) {
 	operator := x.Client("operator")
 	switch from {
@@ -295,7 +298,8 @@ func (x *trial) probe(from engine.Origin, call string, o engine.CallOptions) (lo
 
 var errorCode = regexp.MustCompile(`(?m)^-([A-Z]+)`)
 
-// tryCell returns what happens to the probe when only one row is in force. It is empty if the probe just runs.
+// tryCell returns what happens to the probe (a dummy command) from the given origin when row is the only admission
+// check in force. The outcome is empty if the probe just runs.
 func tryCell(t *testing.T, row engine.Check, from engine.Origin) (outcome string) {
 	s := situations[row.Name]
 	call := cmp.Or(s.call, "probe k")
@@ -310,7 +314,8 @@ func tryCell(t *testing.T, row engine.Check, from engine.Origin) (outcome string
 		x.client.SlotLink = session.SlotImport
 	}
 	own, attached := x.Engine.TakeCheck(row.Name)
-	// The row's feature is not attached, as it needs the server's shell, but its rules look only at the call.
+	// A feature that needs a real server process is not attached here. Its check looks only at the call, so use it
+	// directly.
 	if !attached {
 		own = row
 		if own.When != 0 {
@@ -349,7 +354,7 @@ func tryCell(t *testing.T, row engine.Check, from engine.Origin) (outcome string
 	return "drops"
 }
 
-// noLibraries stands in for the host of modules, which needs cgo and adds no row.
+// noLibraries stands in for the host of modules, which needs cgo and adds no admission check.
 type noLibraries struct{ engine.Libraries }
 
 // assembledRows returns the admission table of a real server in cluster mode, with every built-in module.
@@ -376,8 +381,9 @@ func assembledRows(t *testing.T) (rows []engine.Check) {
 	return rows
 }
 
-// TestAdmissionTable tries every cell of the admission table, the empty ones included, on a server with all features.
-// The outcomes must be the table in DESIGN.md, and every row must have a mutant.
+// TestAdmissionTable tries every admission check against every origin of a command, on a server with all features. The
+// outcomes must match the table in DESIGN.md, empty cells included. Every check must also have a mutation test in
+// mutants.txt.
 func TestAdmissionTable(t *testing.T) {
 	mutants, err := os.ReadFile("../../testenv/mutants/mutants.txt")
 	if err != nil {

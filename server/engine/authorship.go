@@ -20,7 +20,7 @@ const (
 	MeansEither
 )
 
-// Clue is what replaying a JSON write reveals when it is not known which server logged the write.
+// Clue is evidence, found while replaying a JSON write from the AOF, of whether Redis or this server logged the write.
 type Clue uint8
 
 // The clues.
@@ -35,9 +35,9 @@ const (
 
 // Authorship tracks which server (Redis, or a release of this one) logged the AOF command that is being replayed.
 type Authorship interface {
-	// Meaning returns the semantics with which to replay a JSON write.
+	// Meaning returns the semantics, such as Redis's or Valkey's, with which to replay a JSON write.
 	Meaning() Meaning
-	// Suggest reports a clue about which server logged the current write, whose meaning is MeansEither.
+	// Suggest reports a clue about which server logged the current write, whose author is unknown ([MeansEither]).
 	Suggest(Clue)
 	// FlushEndsDictionaries reports whether the flush being replayed also deleted the search dictionaries (FT.DICTADD).
 	FlushEndsDictionaries() bool
@@ -55,11 +55,13 @@ func (c *Call) Meaning() Meaning {
 	return MeansValkey
 }
 
-// Suggest is Authorship.Suggest for a command whose meaning is MeansEither.
+// Suggest reports a clue about which server logged the JSON write being replayed. It is for a write whose author is
+// unknown ([MeansEither]).
 func (c *Call) Suggest(clue Clue) { c.Server.Authorship.Suggest(clue) }
 
 // FlushEndsDictionaries reports whether this flush also deletes the search dictionaries (FT.DICTADD), as it does in
-// RediSearch. The answer is chosen in the same way as Meaning.
+// RediSearch. For a client that depends on the name under which the module was loaded; for a replayed flush, on the
+// server that wrote it.
 func (c *Call) FlushEndsDictionaries() bool {
 	s := c.Server
 	if c.Replayed() && s.Authorship != nil {
@@ -70,6 +72,7 @@ func (c *Call) FlushEndsDictionaries() bool {
 
 // Dictionaries is the search module's hook for flushes, which may affect its dictionaries (FT.DICTADD).
 type Dictionaries interface {
-	// AfterFlush runs once the call has emptied the databases from first to last, and has recorded the flush as an effect.
+	// AfterFlush runs once the call has emptied the databases from first to last, and has recorded the flush for the
+	// replicas and the AOF.
 	AfterFlush(c *Call, first, last int)
 }

@@ -114,7 +114,7 @@ func TestLargestClientsAreClosedBeforeTheLimit(t *testing.T) {
 				link(s, "protected").query = 2 * holderBytes
 				hold(s, clients, how)
 				s.Headroom.Limit(0)
-				for range 3 { // Closed clients keep their connections here, so later checks must not close more.
+				for range 3 { // The test leaves evicted clients connected; later checks must not evict more.
 					s.Advance(time.Second)
 				}
 				n := int(s.Engine.Stats.EvictedClients)
@@ -142,8 +142,8 @@ func TestTransactionWithoutMemoryIsRefused(t *testing.T) {
 	}
 }
 
-// TestTransactionWithoutRoomForItsEffectsIsRefused checks that the refusal happens only if the effects are buffered, as
-// for the AOF.
+// TestTransactionWithoutRoomForItsEffectsIsRefused checks that EXEC is refused if there is no memory to buffer its
+// writes for the AOF, and succeeds if nothing needs them buffered.
 func TestTransactionWithoutRoomForItsEffectsIsRefused(t *testing.T) {
 	for _, logged := range []bool{false, true} {
 		s := enginetest.New(t, families.All()...)
@@ -160,7 +160,8 @@ func TestTransactionWithoutRoomForItsEffectsIsRefused(t *testing.T) {
 	}
 }
 
-// leaseWatcher is an effect sink that records how much memory is leased from the store when the first effect arrives.
+// leaseWatcher receives propagated writes in place of the AOF. When the first one arrives, it records how much memory
+// is borrowed from the store.
 type leaseWatcher struct {
 	s      *enginetest.Server
 	wire   []byte
@@ -174,8 +175,8 @@ func (w *leaseWatcher) Append(_ int, command []byte) {
 	w.wire = append(w.wire, command...)
 }
 
-// TestTransactionIsHeldOnce checks that EXEC frees its queue as it stores the data, and propagates its effects
-// meanwhile, still as one transaction.
+// TestTransactionIsHeldOnce checks that EXEC frees its queued commands as it stores their data, and propagates the
+// writes as it goes, still as one transaction.
 func TestTransactionIsHeldOnce(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
 	sink := &leaseWatcher{s: s}

@@ -49,12 +49,13 @@ type frame struct {
 	hash uint64
 	// mark is the index in Reply.Buf at which the reply begins.
 	mark int
-	// muted is the set of sinks (the AOF, the replicas) that get none of the call's effects.
+	// muted is the set of destinations (the AOF, the replicas) to which nothing from this call is propagated.
 	muted effects.Sinks
-	// replyShift is how many bytes the reply of a call that has yielded will move in the buffer when it is appended to the
-	// client's earlier output.
+	// replyShift applies to a command that has yielded (paused midway, to let other clients run). It is how many bytes the
+	// reply will move in the buffer when it is appended to the client's earlier output.
 	replyShift int
-	// pastBytes is the original request's size on the wire when a command runs again after its task; Size is then 0.
+	// pastBytes is the original request's size on the wire, when a deferred command runs again after its background task
+	// has finished. Size is then 0.
 	pastBytes int
 
 	// known is false for an unknown command (Cmd is nil) or an unknown subcommand (Cmd is its parent command).
@@ -66,12 +67,12 @@ type frame struct {
 	retry bool
 	// answers is true if ModuleAccess.Answer runs the call to reply to a blocked command.
 	answers bool
-	// blockedAgain is true if a retry has found nothing, so that the client keeps waiting.
+	// blockedAgain is true if a blocking command has run again and still found no data, so that the client keeps waiting.
 	blockedAgain bool
 	// changed is true once the handler has completed a change of the data, as with Write.Done.
 	changed bool
-	// ownEffects is true once the handler has recorded its effects, or said that it has none. The command itself is then
-	// not recorded.
+	// ownEffects is true once the handler has recorded what to propagate to the AOF and the replicas, or said that there
+	// is nothing. The command itself is then not propagated.
 	ownEffects bool
 }
 
@@ -174,7 +175,7 @@ func (c *Call) Block(o BlockOptions) {
 		o.TimedOut = (*resp.Writer).NullArray
 	}
 	if k := c.Client.Kept; k != nil && k.DeadlineMs > 0 {
-		// The kept session has already spent part of the timeout on another server.
+		// This session has moved here from another server, where it already spent part of the timeout.
 		o.Deadline = min(o.Deadline, k.DeadlineMs)
 	}
 	switch {

@@ -7,8 +7,8 @@ import (
 	"valkey/server/engine/state"
 )
 
-// mayChange is the admission rule that applies the change gate to a write that cannot be delayed, such as one in EXEC
-// or in a script.
+// mayChange is the admission rule that refuses a write while the data may not change (see package change). It is for
+// writes that cannot be delayed, such as those in EXEC or in a script.
 func mayChange(c *Call) Verdict {
 	if !c.flags.Has(command.Write) {
 		return Proceed()
@@ -48,9 +48,10 @@ func (e *Engine) changeRefusal(replicated bool) error {
 	return nil
 }
 
-// author classifies the running code for the change gate: change.Command if it was admitted as a client's write, and
-// otherwise change.Unadmitted. Admission has not seen what a module calls outside such a write, and its verdict on a
-// blocked command is out of date by the time the command is answered.
+// author classifies the running code for package change, which decides whether data may change now. It returns
+// change.Command for a client's write that has passed the admission checks, and otherwise change.Unadmitted. Those
+// checks have not seen what a module calls outside such a write, and their verdict on a blocked command is out of date
+// by the time the command is answered.
 func (e *Engine) author() change.Author {
 	for i := range e.depth {
 		switch c := &e.calls[i]; {

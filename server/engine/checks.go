@@ -12,7 +12,8 @@ import (
 	"valkey/server/engine/waiting"
 )
 
-// builtinChecks returns the engine's rows of the admission table. DESIGN.md shows them with the rows of the features.
+// builtinChecks returns the engine's own checks that a command must pass before it runs. DESIGN.md lists them together
+// with the checks that other features add.
 func builtinChecks() []Check {
 	return []Check{
 		{Name: "request", Stage: StageRequest, When: traitUnverified,
@@ -74,7 +75,7 @@ func builtinChecks() []Check {
 }
 
 // validRequest checks authentication, name and arity. For a command that runs a script, it also adopts the script's
-// flags, which the later rows then check.
+// flags, so that the later checks apply to them.
 func validRequest(c *Call) Verdict {
 	if err := c.Front.CheckCommand(&c.Call, c.known); err != nil {
 		if c.Client.CloseASAP {
@@ -193,7 +194,8 @@ func permittedInScript(c *Call) Verdict {
 	return Proceed()
 }
 
-// failoverInProgress is INFO's name for the phase of a FAILOVER in which both servers are replicas.
+// failoverInProgress is INFO's name for the phase of a FAILOVER in which the old primary has become a replica and its
+// successor is not yet promoted.
 const failoverInProgress = "failover-in-progress"
 
 // redirectToPrimary makes a replica redirect the clients that have sent CLIENT CAPA redirect. During a FAILOVER they
@@ -226,8 +228,8 @@ func evictClients(c *Call) Verdict {
 }
 
 // evictOrRefuse enforces maxmemory: it evicts keys, and refuses a DenyOOM command if memory is still short. A command
-// that runs again after its task is not checked twice, unless the task was queued behind others: all of those were
-// admitted against the same free memory.
+// that runs again after its background task is not checked twice, unless that task was queued behind others, since all
+// of those passed the check against the same free memory.
 func evictOrRefuse(c *Call) Verdict {
 	if c.engine.Busy() || c.Deferred() != nil && !c.Server.Waiting.PastOf(c.Client).Queued {
 		return Proceed()
@@ -250,8 +252,8 @@ func limitTracking(c *Call) Verdict {
 	return Proceed()
 }
 
-// replyBehindPushes writes the tracking invalidations that admission has caused ahead of the command's reply. After the
-// reply, they would seem to invalidate what the command has just read.
+// replyBehindPushes writes the tracking invalidations caused by the pre-execution checks, such as by eviction, ahead of
+// the command's reply. After the reply, they would seem to invalidate what the command has just read.
 func (c *Call) replyBehindPushes() {
 	c.Client.FlushPushes()
 	c.mark = len(c.Reply.Buf)

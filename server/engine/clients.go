@@ -77,7 +77,7 @@ func (c *Call) Reset() {
 // EndWaits unblocks the blocked clients when the server has become a replica. A client that waits for a key and
 // supports redirection is redirected; the others get an error and are closed. Postponed commands are left to be
 // admitted again, and a cluster node redirects by slot instead. With bySentinels (sentinels have moved the primary), a
-// client for which OnlyWaits is true is closed without an error.
+// client that has only its blocking command outstanding (see Client.OnlyWaits) is closed without an error.
 func (e *Engine) EndWaits(bySentinels bool) {
 	for cl := range e.Front.Clients.All {
 		b := cl.Block

@@ -40,7 +40,7 @@ func withLinks(s *enginetest.Server, names ...string) {
 	}
 }
 
-// endRound does what the shell does for the named clients at the end of an event loop round.
+// endRound does what the network layer does for the named clients after the event loop has run a batch of requests.
 func endRound(s *enginetest.Server, names ...string) {
 	s.Engine.Lock()
 	defer s.Engine.Unlock()

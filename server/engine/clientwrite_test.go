@@ -20,8 +20,9 @@ import (
 	"valkey/server/strict/barrier"
 )
 
-// clientObstacles says how each obstacle of the change gate arises, and what then becomes of a client's write. Where a
-// feature keeps a second state for its admission row, the feature itself sets both.
+// clientObstacles says how to raise each obstacle to changing the data, and what then becomes of a client's write. Some
+// features keep one state for change.Gate and another for their admission check. For those the test drives the feature,
+// which sets both.
 var clientObstacles = map[change.Obstacles]struct {
 	name    string
 	raise   func(*testing.T, *trial)
@@ -41,7 +42,7 @@ var clientObstacles = map[change.Obstacles]struct {
 		x.Engine.History.Activate()
 		x.barrier.Enable(barrier.Access{HasSet: true, Serves: true})
 		x.send(x.Client("large"), "HSET big f "+strings.Repeat("v", 1<<20))
-		for i := range 100 { // Small writes, one from each client, may overrun the full window by a quarter.
+		for i := range 100 { // Small writes, one per client, may overrun the limit on uncommitted bytes by a quarter.
 			x.send(x.Client(strconv.Itoa(i)), "HSET small f "+strings.Repeat("v", 1<<10))
 		}
 	}, "waits"},
@@ -54,8 +55,9 @@ var clientObstacles = map[change.Obstacles]struct {
 	}, "runs"},
 }
 
-// TestClientWriteMeetsEveryObstacle checks that the admission table agrees with the change gate. The gate's own row has
-// no rule for clients, whose writes can still wait, so each obstacle needs another row that stops them.
+// TestClientWriteMeetsEveryObstacle checks that the table of admission checks agrees with change.Gate, which says when
+// the data must not change. The check that asks the Gate does not apply to clients, whose writes can still wait, so
+// each obstacle needs another check that stops them.
 func TestClientWriteMeetsEveryObstacle(t *testing.T) {
 	const everyAuthor = ^change.Author(0)
 	ways := []struct{ name, queued, last string }{
@@ -97,7 +99,7 @@ func TestClientWriteMeetsEveryObstacle(t *testing.T) {
 	}
 }
 
-// idleWorkers starts no goroutine, so an upload stays at its beginning.
+// idleWorkers starts no goroutine, so an upload never makes progress.
 type idleWorkers struct{ engine.Workers }
 
 func (idleWorkers) Go(func(context.Context)) {}

@@ -52,11 +52,12 @@ func (c *Call) acceptWrites() {
 	}
 }
 
-// DataReplaced tells the write audit that the shell has reloaded the data set during the call.
+// DataReplaced declares that the server has reloaded the data set during the call, so that the check for writes made
+// without a [Write] does not fail.
 func (c *Call) DataReplaced() { c.acceptWrites() }
 
-// beginContract resets the checks when an outermost call begins. It accepts any data that the shell has loaded since
-// the previous command.
+// beginContract resets the checks on command handlers when an outermost call begins. Data that the server has loaded
+// since the previous command does not count as a stray write.
 func (e *Engine) beginContract() {
 	if e.depth == 1 {
 		e.audit.Accept()
@@ -69,7 +70,7 @@ func (w *Write) note() {
 	if !invariant.Enabled {
 		return
 	}
-	// PFCOUNT's cache and DEBUG write without passing the change gate.
+	// PFCOUNT's cache and DEBUG write without asking whether the data may change now (see package change).
 	if cmd := w.c.Cmd; cmd.Library || cmd.Flags.Has(command.Write) {
 		w.c.Server.Changes.Passed()
 	}
@@ -94,8 +95,8 @@ func (c *Call) checkWrites() {
 		c.Cmd.FullName)
 }
 
-// checkContract runs after the handler. It asserts that every change has ended, that a read-only command has changed
-// nothing, that every key was declared with the access that was used, and that there is one reply.
+// checkContract runs after a command's handler. It asserts that every [Write] has been ended, that a read-only command
+// has changed nothing, that every key was declared with the access that was used, and that there is one reply.
 func (c *Call) checkContract(mark int) {
 	name := c.Cmd.FullName
 	d := c.Cmd
@@ -110,7 +111,7 @@ func (c *Call) checkContract(mark int) {
 	}
 	c.checkKeys()
 	silent := d.Flags.Has(command.NoMandatoryReply) || c.Client.Block != nil || c.blockedAgain || c.Client.CloseASAP
-	unread := c.Client.Replays // A replay client's replies are never read, and its EXEC keeps none.
+	unread := c.Client.Replays // Replies to the replication stream or the AOF are never read, and EXEC keeps none.
 	cutShort := c.nested != nil && c.nested.overflows()
 	if silent || unread || cutShort || c.Pushes() {
 		return

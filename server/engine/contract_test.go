@@ -97,7 +97,8 @@ var breaches = []struct {
 
 func open(c *engine.Call) engine.Write { return c.WriteAny(c.Key(1)) }
 
-// TestHandlersAreHeldToTheirContract shows that each breach is found.
+// TestHandlersAreHeldToTheirContract checks that the engine panics for each command handler in breaches that violates
+// the handler contract, and for no other.
 func TestHandlersAreHeldToTheirContract(t *testing.T) {
 	for _, tt := range breaches {
 		t.Run(tt.name, func(t *testing.T) {

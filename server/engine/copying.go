@@ -54,8 +54,9 @@ func (w *Write) makeRoom(size int) error {
 	return nil
 }
 
-// One step of a copy calls WalkToCopy up to copyStepWalks times, or until it has copied copyStepBytes. A single call
-// may emit just one packed node, which takes less time to copy than the step needs to look up the source and the copy.
+// One step of a copy calls WalkToCopy up to copyStepWalks times, or until it has copied copyStepBytes. One call per
+// step would be wasteful: it may copy just one small node, which takes less time than looking up the source and the
+// copy.
 const (
 	copyStepWalks = 8
 	copyStepBytes = 64 << 10
@@ -68,11 +69,12 @@ type copying struct {
 	server *Parts
 	db     int
 	from   KeyName
-	// cut serves only to detect that the source has changed. It is nil until the copy has begun.
+	// cut is a snapshot that serves only to detect that the source has changed. It is nil until the copy has begun.
 	cut *store.Cut
-	// hidden is a database that no client sees, and holds the copy under the source's name. It is set together with cut.
+	// hidden is a database that no client sees, and holds the copy under the source's name. It is set together with the
+	// field cut.
 	hidden *reclaim.Hidden
-	// at is the cursor of the walk through the source. It is 0 at the start and at the end.
+	// at is the cursor with which the source value is read piece by piece. It is 0 at the start and at the end.
 	at    uint64
 	whole bool
 	// starved is true if the task has ended because the process had no memory for the copy.
@@ -156,7 +158,7 @@ func (t *copying) End() {
 	t.release()
 }
 
-// unread is the store.Sink of a cut whose elements are not used.
+// unread is a store.Sink that discards the elements of a snapshot.
 type unread struct{}
 
 // Element implements store.Sink.

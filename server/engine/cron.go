@@ -9,7 +9,8 @@ import (
 	"valkey/server/engine/waiting"
 )
 
-// Stepper is a feature's work at the end of a batch. It does not run while a command has yielded.
+// Stepper is a hook for the background work that a feature does at the end of each batch of commands. It does not run
+// while a command has yielded.
 type Stepper struct {
 	// When arms the stepper: it runs only while one of these states is set.
 	When state.Set
@@ -94,6 +95,7 @@ func (e *Engine) After() (nextMs clock.Instant, more bool) {
 // CheckReplicaWaits serves the clients that wait for replicas, after an acknowledgement.
 func (e *Engine) CheckReplicaWaits() { e.Waiting.ServeReplicaWaits(e.run) }
 
-// StepStream runs a slice of the task that a command of the primary's stream waits for, and reports whether there is
-// more. The command takes effect in the last slice, so the caller can count it as executed before releasing the lock.
+// StepStream runs one slice of the background work that a command from the primary's replication stream waits for, and
+// reports whether there is more. The command takes effect in the last slice, so the caller can count it as executed
+// before releasing the lock.
 func (e *Engine) StepStream() (more bool) { return e.Waiting.StepStream(e.run) }

@@ -22,7 +22,8 @@ const (
 	starvedWarningMs = 60_000
 )
 
-// affordable is the rule that refuses a command for which the system has no memory. EXEC is judged by its whole queue.
+// affordable is the admission rule that refuses a command for which the system has no memory. For EXEC it adds up the
+// needs of all queued commands.
 func affordable(c *Call) Verdict {
 	if t, done := c.Deferred().(*copying); done && t.whole || c.Queueing() {
 		return Proceed()
@@ -138,8 +139,9 @@ func offsetOf(arg []byte) int {
 
 // Starved returns the error for a command that the system has no memory for.
 //
-// A replay client must not skip a command, so it is closed. A replica then keeps its data, and asks to resume the
-// stream at that command. If part of a transaction has already run, the replica asks for a full sync.
+// A client that replays the primary's stream or the AOF must not skip a command, so it is closed. A replica then keeps
+// its data, and asks to resume the stream at that command. If part of a transaction has already run, the replica asks
+// for a full sync.
 func (c *Call) Starved() error {
 	e := c.engine
 	e.warnStarved()
@@ -171,7 +173,7 @@ func (w *Write) AffordPadding(n int) error {
 	return ErrNoMemory
 }
 
-// ClosedForMemory reports whether cl is the client that Call.Starved last closed.
+// ClosedForMemory reports whether cl is the client that was last closed for lack of memory; see [Call.Starved].
 func (e *Engine) ClosedForMemory(cl *session.Client) bool { return cl != nil && cl == e.starved }
 
 // RefuseUnread replies ErrNoMemory to a request that was discarded as it arrived, for lack of memory.
@@ -201,8 +203,8 @@ func (e *Engine) MayReceive(n int) bool {
 	return e.Memory.HasPages(n)
 }
 
-// Lend is Store.Borrow for the goroutines that receive requests. Both Lend and the returned giveBack take the engine
-// lock.
+// Lend lets a goroutine that receives requests borrow a buffer in the store's memory for a long argument; see
+// Store.Borrow. Both Lend and the returned giveBack take the engine lock.
 func (e *Engine) Lend(head, n int) (buf []byte, giveBack func()) {
 	if n < store.LoanMin {
 		return nil, nil

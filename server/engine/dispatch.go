@@ -32,7 +32,8 @@ func (e *Engine) dispatch(p *Prepared) {
 	defer e.pop()
 	c.take(p)
 	e.Front.Enter(&c.Call)
-	if p.filtered { // The command has waited. If that was for a task, all its runs count as one call.
+	// The command is being rerun after a wait. If it waited for background work, all its runs count as one call.
+	if p.filtered {
 		past := e.Waiting.PastOf(cl)
 		c.StartNs -= past.Ns
 		c.pastBytes = past.RequestBytes
@@ -96,7 +97,7 @@ func (e *Engine) retry(cl *session.Client) {
 }
 
 // call runs the handler of an admitted command, and then deals with the error reply, MONITOR, client tracking,
-// statistics and the effect.
+// statistics, and propagation to the replicas and the AOF.
 func (e *Engine) call(c *Call) {
 	mark := len(c.Reply.Buf)
 	before := c.Reply.Len()
@@ -154,8 +155,8 @@ func (c *Call) monitored() bool {
 	return !c.retry && !c.answers && !deferred && c.Cmd.Flags&(command.SkipMonitor|command.Admin) == 0
 }
 
-// finish ends a client's command: it propagates the effects and notifies the observers. The reply begins at index mark
-// of the client's buffer.
+// finish ends a client's command: it propagates its writes to the replicas and the AOF, and notifies the observers. The
+// reply begins at index mark of the client's buffer.
 func (e *Engine) finish(c *Call, mark int) {
 	cl, before := c.Client, e.History.Offset()
 	if e.States.Any(state.ModuleWork) {
@@ -192,7 +193,7 @@ func (e *Engine) finish(c *Call, mark int) {
 	}
 }
 
-// turnAway carries out a verdict other than Proceed on a client's command.
+// turnAway handles a client's command that the admission checks have not let run: v is any verdict other than Proceed.
 func (e *Engine) turnAway(c *Call, v Verdict) {
 	switch v.action {
 	case refuse, redirect:
@@ -222,7 +223,7 @@ func (e *Engine) reject(c *Call, v Verdict) {
 	}
 	switch {
 	case cl.Dismissed() && c.WaitsAlone():
-		// Close without an error reply, for the reason given at session.Client.OnlyWaits.
+		// Close without an error reply: workers reconnect after a close, but some exit on an error.
 		cl.CloseAfter = true
 	case c.Cmd == nil || !c.Cmd.Is("exec"):
 		e.fail(c, v.err)

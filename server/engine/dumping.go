@@ -17,7 +17,7 @@ func (c *Call) ReplyPayload(k KeyName, en store.Entry) error {
 	case done && d.payload != nil:
 		c.Reply.BulkParts(d.payload.Parts())
 	case !done && en.Huge() && c.MayDefer() && c.Client.Tracking == nil:
-		// The cache of a tracking client would miss a change made while the task runs.
+		// Clients with CLIENT TRACKING are excluded: their cache would miss a change made while the deferred task runs.
 		k.Name = bytes.Clone(k.Name)
 		c.Defer(&dumping{server: c.Server, db: c.Client.DB, key: k})
 	case en.Type() != store.Opaque && en.MemoryUsage() >= payloadLarge:

@@ -46,7 +46,7 @@ func (c *Call) lastingArgv() [][]byte {
 	return c.Argv
 }
 
-// unmuted returns to without the sinks that a calling script or module has switched off.
+// unmuted returns the sinks in to, minus those that a calling script or module has switched off.
 func (c *Call) unmuted(to effects.Sinks) effects.Sinks { return to &^ c.muted }
 
 var wordDel = effects.Deletion(false)

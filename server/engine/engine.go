@@ -16,8 +16,8 @@ import (
 	"valkey/store/rdb"
 )
 
-// Engine runs commands against its Parts. The engine lock guards all fields, and all methods need it unless they say
-// otherwise.
+// Engine runs commands against the server's state, which is in [Parts]. The engine lock guards all fields, and all
+// methods need it unless they say otherwise.
 type Engine struct {
 	Parts
 
@@ -146,7 +146,8 @@ func (e *Engine) Begin(now clock.Reading) {
 	}
 }
 
-// SetState sets or clears the states in g. It is for the states that the shell owns: loading and the replication role.
+// SetState sets or clears the state flags in g. It is for the flags that the server around the engine controls: loading
+// and the replication role.
 func (e *Engine) SetState(g state.Set, on bool) {
 	e.States.Set(g, on)
 	if g&(state.Loading|state.AsyncLoading) != 0 {

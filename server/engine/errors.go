@@ -100,7 +100,7 @@ const (
 		"disabled.")
 )
 
-// Errorf makes a wire error with the code ERR: session.Errorf.
+// Errorf formats an error reply with the code ERR. It is the same as session.Errorf.
 func Errorf(format string, args ...any) resp.Error { return session.Errorf(format, args...) }
 
 // errRedirect sends a client to the primary.
@@ -144,7 +144,7 @@ func errScriptDenied(denied error) resp.Error {
 	return resp.Error("ERR ACL failure in script: " + strings.TrimPrefix(denied.Error(), "NOPERM "))
 }
 
-// Errors for a write that the change gate refuses.
+// Errors for a write that is refused because the data may not change now.
 const (
 	ErrNoSet        = resp.Error("NOSYNCREPLICAS The sentinels have given this server no set to lead")
 	ErrRestoring    = resp.Error("LOADING the data is being replaced by a backup")

@@ -32,8 +32,8 @@ func fill(t *testing.T) *enginetest.Server {
 	return s
 }
 
-// squeeze lowers maxmemory to percent of the data's size below the current use, and gives the server time to evict that
-// much.
+// squeeze sets maxmemory below the current memory use by the given percentage of the data's size, and gives the server
+// time to evict that much.
 func squeeze(s *enginetest.Server, percent uint64) {
 	s.Config.Maxmemory = s.Engine.Memory.Used() - uint64(s.Store.Used())*percent/100
 	for range evictKeys {

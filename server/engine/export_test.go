@@ -26,13 +26,13 @@ func (e *Engine) ResetClient(cl *session.Client) {
 	(&Call{Call: session.Call{Client: cl}, engine: e}).Reset()
 }
 
-// Checks returns the rows of the admission table.
+// Checks returns the admission checks that commands must pass before they run.
 func (e *Engine) Checks() []Check { return e.admission.rows }
 
-// HasRule reports whether a row has a rule for an origin.
+// HasRule reports whether the admission check k has a rule for commands of the origin from.
 func (k *Check) HasRule(from Origin) bool { return k.cells()[from] != nil }
 
-// TakeCheck empties the admission table, and returns the row with the given name.
+// TakeCheck removes all admission checks from the engine, and returns the one with the given name.
 func (e *Engine) TakeCheck(name string) (row Check, found bool) {
 	rows := e.admission.rows
 	e.admission = admission{}

@@ -13,9 +13,9 @@ import (
 
 const honestySeed, honestyCalls = 1, 50
 
-// TestDeclarationsAreHonest runs the second and third of four checks on command declarations: arities follow from the
-// arguments, and handlers accept and refuse what the grammars say. NewTable does the first. With -tags invariants every
-// call here also gets the fourth, which compares the keys touched, the changes and the replies with the declaration.
+// TestDeclarationsAreHonest checks that each command's arity follows from its declared arguments, and that its handler
+// accepts and refuses what its grammar says. NewTable has already validated the declarations themselves. With -tags
+// invariants, every call here also compares the keys touched, the changes and the replies with the declaration.
 func TestDeclarationsAreHonest(t *testing.T) {
 	table := command.NewTable(families.AllModules().Commands()...)
 	s := enginetest.NewModules(t, families.AllModules(), families.All()...)

@@ -10,7 +10,7 @@ import (
 )
 
 // The interfaces in this file, together with session.Host, are the services that commands need from the process around
-// the engine. The shell (package server) implements them.
+// the engine. Package server implements them.
 
 // Process controls and describes the server's process.
 type Process interface {

@@ -106,7 +106,7 @@ func TestKeysAreCountedOnce(t *testing.T) {
 	}
 }
 
-// TestWokenByTheEnd checks that a client that asked for it is also woken when its list is deleted or overwritten.
+// TestWokenByTheEnd checks that a blocked client can ask to be woken when its list is deleted or overwritten, too.
 func TestWokenByTheEnd(t *testing.T) {
 	const gone, other = "w <- (error) ERR no such key", "w <- (error) WRONGTYPE"
 	for script, want := range map[string]string{

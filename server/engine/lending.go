@@ -28,7 +28,7 @@ func (c *Call) lend(en store.Entry, from, to int) bool {
 	return true
 }
 
-// takeLoan returns a loan that is not in use. The engine lock is held.
+// takeLoan returns an unused [loan], recycled if possible. The engine lock is held.
 func (e *Engine) takeLoan() *loan {
 	if last := len(e.spareLoans) - 1; last >= 0 {
 		l := e.spareLoans[last]

@@ -34,17 +34,19 @@ type Migration struct {
 	client *session.Client
 	// call is a copy of the call, for its statistics. It is set together with block.
 	call session.Call
-	// block is the client's wait. It is nil if Inside is true.
+	// block is the state of the client, which is blocked until the migration ends. It is nil if Inside is true.
 	block *session.Block
 	// from is the database that holds Keys on this server.
 	from int
 	// next is the index in Keys at which Pack continues.
 	next int
-	// huge is the parcel of the huge value that Pack is capturing over several calls, or nil.
+	// huge is the key whose huge value Pack is capturing over several calls, or nil.
 	huge *Parcel
-	// cut fills the payload of the huge parcel. It is nil if and only if huge is nil.
+	// cut is the point-in-time snapshot that copies the huge value into huge, step by step. It is nil if and only if huge
+	// is nil.
 	cut *store.Cut
-	// lost is true if Taken could not delete its keys, which makes the migration fail.
+	// lost is true if keys that have reached the target could not be deleted here (see Taken), which makes the migration
+	// fail.
 	lost bool
 	// err is the result of the migration. It is set only if Inside is true.
 	err error
@@ -132,7 +134,7 @@ func (m *Migration) Pack() (parcels []Parcel, more bool) {
 	return parcels, false
 }
 
-// Unpack releases the store memory that parcels have pinned.
+// Unpack unpins the values in the store that parcels refer to. It is the counterpart of Pack.
 func (m *Migration) Unpack(parcels []Parcel) {
 	for i := range parcels {
 		for _, p := range parcels[i].Payload.Pins() {
@@ -141,7 +143,7 @@ func (m *Migration) Unpack(parcels []Parcel) {
 	}
 }
 
-// Paused reports whether Taken has to wait, because the data must not change while writes are paused.
+// Paused reports whether the deletion of the migrated keys (Taken) has to wait, because writes are paused.
 func (m *Migration) Paused() bool {
 	paused := m.server.Changes.Obstacles(change.Migration).Has(change.Pause)
 	return !m.Inside && !m.Copies && (paused || m.server.Pauses.HoldsSlot(slot.Of(m.Keys[0])))
@@ -153,7 +155,7 @@ func (m *Migration) Taken(keys [][]byte) {
 	switch {
 	case m.Copies || len(keys) == 0:
 	case m.server.Changes.Obstacles(change.Migration).Has(^change.Pause):
-		// A pause is ignored here: a transaction that has begun runs to its end.
+		// Something forbids deleting the keys. A write pause does not count: a transaction that has begun runs to its end.
 		m.lost = true
 	default:
 		m.server.Keyspace.Delete(m.from, keys)

@@ -13,7 +13,7 @@ import (
 // Module is the registration of a built-in module: everything that the loadmodule directive switches on. While a module
 // is off, the server has none of its commands, types or state.
 type Module struct {
-	// Module has the name, the file names and, through the table of package configs, the directives.
+	// Module supplies the module's name and file names. Its directives are in the table of package configs.
 	*configs.Module
 	// Version is the version that MODULE LIST shows: that of the external module whose commands and file formats this one
 	// implements.
@@ -37,7 +37,7 @@ type Module struct {
 	Info func(*Parts) []report.Section
 }
 
-// Family returns the module's commands, completed for the command table.
+// Family returns the module's commands, ready to be added to the command table.
 func (m *Module) Family() []Command { return m.complete(m.Commands) }
 
 // AsRedis returns the module for a server that loads it by the name of Redis's library.

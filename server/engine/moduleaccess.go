@@ -10,8 +10,9 @@ import (
 	"valkey/store"
 )
 
-// ModuleAccess lets the code of loaded modules work on the engine. Unlike a handler, that code also runs between
-// commands and calls commands, and nothing checks it against a declaration. All methods need the engine lock.
+// ModuleAccess gives the code of loaded modules access to the engine. Unlike a built-in command's handler, module code
+// also runs between commands and calls other commands, and nothing checks it against a command declaration. All methods
+// need the engine lock.
 type ModuleAccess struct {
 	e     *Engine
 	hooks ModuleHooks
@@ -22,16 +23,18 @@ type ModuleAccess struct {
 // ModuleHooks are the points at which the engine lets a module run its code. Unlike an observer's callbacks, they never
 // run in the middle of a change, so they may write and call commands.
 type ModuleHooks struct {
-	// AfterHandler runs while state.ModuleWork is set, when a command's handler has returned and before the command is
-	// recorded as an effect.
+	// AfterHandler is called only while state.ModuleWork is set, when a command's handler has returned and before the
+	// command is recorded for propagation.
 	AfterHandler func(c *Call)
 	// BeforePropagation runs while state.ModuleWork is set, when the outermost call has ended. What it writes joins that
 	// call's transaction.
 	BeforePropagation func()
-	// Outdated returns an error if code that runs between commands may be working for a blocked command whose writes this
-	// server no longer takes. It runs no code of a module.
+	// Outdated returns an error if module code that runs between commands must not write, because it may be working for a
+	// blocked command whose writes this server no longer accepts, as after a demotion. Outdated itself runs no module
+	// code.
 	Outdated func() error
-	// Delays runs while state.ModuleSaves is set, and reports whether a command has to wait until a value is saved.
+	// Delays is called only while state.ModuleSaves is set. It reports whether a command has to wait until a module's
+	// value has been saved for a snapshot.
 	Delays func(c *Call) bool
 
 	// Filter, Ran and Refused run while state.ModuleWatches is set. Filter returns the command to run in place of a
@@ -42,7 +45,7 @@ type ModuleHooks struct {
 	Refused func(c *Call, err error)
 }
 
-// callbackDecl stands in for the command in a call that ModuleAccess.Open has begun.
+// callbackDecl is the placeholder command declaration for a module callback, whose call ModuleAccess.Open begins.
 var callbackDecl = command.Decl{Spec: command.Spec{Name: "module", Library: true}, FullName: "module"}
 
 // NewModuleAccess attaches the module host to an engine, which can have only one.
@@ -89,7 +92,7 @@ func (m *ModuleAccess) expireAhead(c *Call) {
 
 func (m *ModuleAccess) expireIn(c *Call, db int) {
 	var room [8]command.KeyRef
-	keys, _ := c.Cmd.AppendKeys(c.Argv, room[:0]) // The handler refuses a call whose keys cannot be found.
+	keys, _ := c.Cmd.AppendKeys(c.Argv, room[:0]) // The error is ignored: the handler refuses such a call.
 	for _, ref := range keys {
 		m.Reach(db, c.Key(ref.Index), true, true)
 	}
@@ -139,7 +142,9 @@ func (m *ModuleAccess) Open(cl *session.Client) *Call {
 		e.Front.Resume(&c.Call)
 	}
 	if invariant.Enabled {
-		e.audit.Accept() // The callback may interrupt a load or the freeing of a value, which write to the store directly.
+		// Excuse the writes so far from the audit: the callback may interrupt a load or the freeing of a value, which write
+		// to the store directly.
+		e.audit.Accept()
 	}
 	return c
 }
@@ -158,8 +163,8 @@ func (m *ModuleAccess) Close(c *Call) {
 	e.pop()
 }
 
-// Freeze calls run in the middle of a change, with state.Frozen set. run may only read, and call the commands that
-// declare command.Parallel. No entry moves meanwhile, so the interrupted code's entries stay valid.
+// Freeze calls the function run in the middle of a change, with state.Frozen set. That function may only read, and call
+// the commands that declare command.Parallel. No entry moves meanwhile, so the interrupted code's entries stay valid.
 func (m *ModuleAccess) Freeze(run func()) {
 	e, openWrites := m.e, m.e.openWrites
 	e.openWrites = 0
@@ -175,8 +180,8 @@ func (m *ModuleAccess) Freeze(run func()) {
 // replicated says that the change is known to be meant for the replicas.
 func (m *ModuleAccess) ChangeRefusal(replicated bool) error { return m.e.changeRefusal(replicated) }
 
-// Write opens a write handle on a key as it is stored, expired or not. Reach must have looked the key up during this
-// call.
+// Write opens a write handle on a key as it is stored, expired or not. The key must have been looked up with
+// [ModuleAccess.Reach] during the current command call.
 func (m *ModuleAccess) Write(db int, k KeyName) Write {
 	d := m.e.Store.DB(db)
 	return Write{c: m.Innermost(), key: k, edit: d.At(d.Find(k.Name, k.Hash))}
@@ -196,7 +201,7 @@ func (m *ModuleAccess) Reach(db int, k KeyName, write, expire bool) store.Entry 
 	return store.Entry{}
 }
 
-// Record adds an effect of the running call.
+// Record adds argv to the commands that the running call propagates. to selects the AOF, the replicas or both.
 func (m *ModuleAccess) Record(to effects.Sinks, db int, argv [][]byte) {
 	if c := m.Innermost(); c != nil {
 		to = c.unmuted(to)
@@ -205,7 +210,7 @@ func (m *ModuleAccess) Record(to effects.Sinks, db int, argv [][]byte) {
 }
 
 // TakeReply removes and returns the reply of a command whose handler has returned, so that its client can still be
-// blocked. It records the command's effect now, since the engine would skip that for a blocked client.
+// blocked. It records the command for propagation now, since the engine would skip that for a blocked client.
 func (m *ModuleAccess) TakeReply(c *Call) []byte {
 	if c.changed && !c.ownEffects {
 		c.EffectTo(effects.ToAll)
@@ -215,8 +220,8 @@ func (m *ModuleAccess) TakeReply(c *Call) []byte {
 	return reply
 }
 
-// Answer ends the wait of the blocked client cl by running answer as the handler of its command. Only the checks of
-// StageRun apply, as the command's work may be done already.
+// Answer ends the wait of the blocked client cl by running answer as the handler of its command. Only the last
+// admission checks (StageRun) apply, as the command's work may be done already.
 func (m *ModuleAccess) Answer(cl *session.Client, answer Handler) {
 	e, b := m.e, cl.Block
 	e.Waiting.Remove(cl, b)

@@ -24,7 +24,7 @@ type CallOptions struct {
 	User  *acl.User
 	DB    int
 	Proto int
-	// Muted is the set of sinks that get none of the command's effects.
+	// Muted is the set of destinations (the AOF, the replicas) to which the command is not propagated.
 	Muted effects.Sinks
 
 	// AsScript applies the checks that a script's commands get, such as those for a read-only replica or a disk error.

@@ -73,7 +73,8 @@ func (n *nested) overflows() bool {
 	return len(n.client.W.Buf) > stringMaxDefault
 }
 
-// traits returns the admission traits that a command with these flags gets from the script or module that calls it.
+// traits returns the bits that tell command admission about the caller: that it is a module, or a script whose call
+// must be checked because the script is read-only or the command is barred from scripts.
 func (n *nested) traits(flags command.Flag) state.Set {
 	switch {
 	case n.module != nil:

@@ -5,11 +5,11 @@ import (
 	"valkey/server/engine/state"
 )
 
-// ParallelRule reports whether an admission row lets a read of keys run under the shared lock. It changes nothing, and
-// returns true only if the row's Client rule would proceed without any side effect that matters.
+// ParallelRule reports whether one admission check lets a command that reads keys run under the shared lock. It changes
+// nothing, and returns true only if that check's Client rule would proceed without any side effect that matters.
 type ParallelRule func(c *Call, keys []KeyName) bool
 
-// PassesReads is the ParallelRule of a row that never objects to a read.
+// PassesReads is the [ParallelRule] of an admission check that never objects to a read.
 func PassesReads(*Call, []KeyName) bool { return true }
 
 func permittedInParallel(c *Call, _ []KeyName) (ok bool) {

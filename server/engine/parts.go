@@ -60,7 +60,7 @@ type Parts struct {
 	Compactor *reclaim.Compactor
 	Vacator   *reclaim.Vacator
 
-	// The interfaces from Process to Workers lead to the process around the engine.
+	// The interface fields from Process to Workers give access to the server process in which the engine runs.
 	Process  Process
 	Storage  Storage
 	Topology Topology
@@ -73,10 +73,11 @@ type Parts struct {
 	Switches Switches
 	// FromRedis is true if the replication stream that this server applies comes from Redis.
 	FromRedis bool
-	// BareFlushes is true if that stream comes from release 0.5.0 with the search module loaded as RediSearch. A flush
-	// there deletes the search dictionaries without recording the deletion.
+	// BareFlushes is true if the replication stream that this server applies comes from release 0.5.0 with the search
+	// module loaded as RediSearch. A flush there also deletes the search dictionaries, without propagating that deletion.
 	BareFlushes bool
-	// Authorship is set while the append-only file is replayed, and then overrides FromRedis and BareFlushes.
+	// Authorship tracks whether Redis or this server logged the command being replayed. It is set only while the
+	// append-only file is replayed, and then overrides FromRedis and BareFlushes.
 	Authorship Authorship
 
 	audit *audit.Writes
@@ -85,11 +86,12 @@ type Parts struct {
 	sampler hotkeys.Sampler
 	// scripts is nil until a script needs to run.
 	scripts Scripts
-	// features holds values of type role[T], each with a different T.
+	// features holds the state that features have registered, each as a role[T] with a different T; see Feature.
 	features []any
 	// replicated is Replication.ReadBytes and SentBytes as of the last reset of the statistics.
 	replicated [2]uint64
-	// caveatsDueMs holds the earliest time at which each caveat may be logged again.
+	// caveatsDueMs holds the earliest time at which each Caveat (a warning of a difference from Redis) may be logged
+	// again.
 	caveatsDueMs map[Caveat]clock.Instant
 }
 
@@ -108,7 +110,7 @@ type Switches struct {
 	ListLarge int
 }
 
-// open builds the parts. p.Front must already be open.
+// open builds the components of p. p.Front must already be open.
 func (p *Parts) open(o Options) {
 	front := &p.Front
 	st := o.Store
@@ -175,8 +177,8 @@ func (p *Parts) Wall() clock.Wall { return p.Front.Wall() }
 // Clustered reports whether the server presents itself to clients as a cluster node.
 func (p *Parts) Clustered() bool { return p.Config.ClusterEnabled && !p.States.Any(state.Unsharded) }
 
-// RoutesBySlot reports whether cl is redirected to the primary with MOVED. Other clients find it as they would without
-// cluster mode.
+// RoutesBySlot reports whether cl is redirected to the primary with MOVED. Other clients find the primary as they would
+// without cluster mode.
 func (p *Parts) RoutesBySlot(cl *session.Client) bool {
 	return p.Clustered() && (cl.KnowsCluster || !p.States.Any(state.Adopted))
 }

@@ -29,7 +29,7 @@ func inPieces(t *testing.T) *enginetest.Server {
 func TestFirstWriteOfACut(t *testing.T) {
 	for seed := range uint64(3) {
 		s := inPieces(t)
-		made := calls.New(seed, "copy", "dump") // Leave out COPY and DUMP, which would wait for their tasks.
+		made := calls.New(seed, "copy", "dump") // COPY and DUMP would block on a background task.
 		for i := range 1000 {
 			if i%50 == 0 { // Keep one hash big: a small hash is a single block, whatever the limits.
 				s.Do("HSET", "hash:1", "a", "1", "long", strings.Repeat("v", 8<<10))
@@ -43,7 +43,8 @@ func TestFirstWriteOfACut(t *testing.T) {
 	}
 }
 
-// TestFirstWriteToAGroup does the same for consumer group commands, whose generated calls seldom change anything.
+// TestFirstWriteToAGroup is like TestFirstWriteOfACut, but with hand-written consumer group commands, since randomly
+// generated ones seldom change anything.
 func TestFirstWriteToAGroup(t *testing.T) {
 	s := inPieces(t)
 	for _, line := range []string{
@@ -56,7 +57,7 @@ func TestFirstWriteToAGroup(t *testing.T) {
 	}
 }
 
-// firstWrite begins a cut, runs a command, and checks that the cut emits the data from before the command.
+// firstWrite begins a snapshot, runs a command, and checks that the snapshot emits the data from before the command.
 func firstWrite(t *testing.T, s *enginetest.Server, call []string) {
 	t.Helper()
 	want := map[string]string{}

@@ -19,13 +19,14 @@ const (
 	prefaultPage = 4 << 10
 )
 
-// prefault replaces the handler of a huge request by one that defers to a prefaulting task, if the request needs it.
+// prefault makes a huge request first wait for a task that faults in the memory which the request will need, if that is
+// worthwhile. It does so by replacing the call's handler.
 func (c *Call) prefault() {
 	if !c.MayDefer() || c.waitsByItself() {
 		return
 	}
 	n := c.engine.demand.of(c.DB, c.Cmd, c.Argv)
-	// A demand far above the request's size is for other keys' elements, and too rough an estimate.
+	// An estimate far above the request's size comes from other keys' elements, and is too rough to act on.
 	if n < prefaultMin || n > 2*c.Size {
 		return
 	}
@@ -50,7 +51,7 @@ type prefaulting struct {
 	store *store.Store
 	// loan is the memory borrowed from the store. It is nil once the memory has been freed.
 	loan *store.Pinned
-	// left is the part of the loan that has yet to be made resident.
+	// left is the part of the borrowed memory that has yet to be made resident.
 	left []byte
 }
 
@@ -58,7 +59,7 @@ type prefaulting struct {
 func (t *prefaulting) Step(int) (more bool) {
 	n := min(len(t.left), prefaultStep)
 	for at := 0; at < n; at += prefaultPage {
-		t.left[at] = 0 // Write rather than read, since a hypervisor may supply the page only on a write.
+		t.left[at] = 0 // Write, not read: a hypervisor may supply the page only on a write.
 	}
 	if t.left = t.left[n:]; len(t.left) == 0 {
 		t.End()

@@ -10,7 +10,8 @@ import (
 type Prepared struct {
 	Client *session.Client
 	Argv   [][]byte
-	// Size is the length of the request on the wire, in bytes. It is 0 for a command that has waited.
+	// Size is the length of the request on the wire, in bytes. It is 0 for a command that runs again after it was blocked
+	// or postponed.
 	Size int
 
 	entry *Entry
@@ -23,8 +24,8 @@ type Prepared struct {
 	filtered bool
 }
 
-// repeats reports whether p can reuse the table lookup of before: both have the same name, and before has a hashed key
-// and is not a subcommand.
+// repeats reports whether p can reuse the command table lookup of the preceding command, before: both have the same
+// name, and that command has a hashed key and is not a subcommand.
 func (p *Prepared) repeats(before *Prepared) bool {
 	return before.keyed && before.entry.Parent == nil && len(p.Argv) > 0 && string(p.Argv[0]) == string(before.Argv[0])
 }

@@ -141,7 +141,8 @@ func (r *Reader) endSamples(succeeded bool) {
 	r.sampled = r.sampled[:0]
 }
 
-// admit reports whether every armed admission row for FromClient lets the read run under the shared lock.
+// admit reports whether every pre-execution check that applies to this client's command lets the read run under the
+// shared lock.
 func (r *Reader) admit(c *Call) bool {
 	table := &r.engine.admission
 	rows := table.columns[FromClient].armed(r.engine.States.Current() | c.traits())

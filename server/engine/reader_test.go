@@ -27,13 +27,14 @@ func inParallel(s *enginetest.Server, cl *session.Client, call string) bool {
 	return s.ReadInParallel([]engine.Prepared{{Client: cl, Argv: bytes.Fields([]byte(call)), Size: len(call)}})
 }
 
-// TestRowsPassParallelReads tries a parallel read in the situation that triggers each admission row.
+// TestRowsPassParallelReads tries a parallel read against each row (check) of the command admission table, in the
+// situation that triggers that row.
 func TestRowsPassParallelReads(t *testing.T) {
 	passing := []string{
-		// These rows have no rule for clients.
+		// These admission checks do not apply to clients.
 		"not in scripts", "not from a primary", "imported slots", "read-only script", "min-replicas in scripts",
 		"not in modules", "read-only call", "change gate",
-		// These rows do not object to a read.
+		// These admission checks never delay or refuse a read.
 		"maxmemory-clients", "tracking table", "disk error", "min-replicas", "read-only replica", "promotion",
 		"system memory", "write window", "restore", "replicated users", "saving module", "end of a failover",
 	}

@@ -9,7 +9,8 @@ import (
 	"valkey/server/engine/enginetest"
 )
 
-// TestReleaseKeepsUp frees far more memory than one slice of Release returns to the system.
+// TestReleaseKeepsUp frees far more memory than one step of Release returns to the system, and checks that nearly all
+// of it is returned, gradually, within seconds.
 func TestReleaseKeepsUp(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
 	for i := range 5 {

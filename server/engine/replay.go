@@ -69,7 +69,8 @@ func (e *Engine) replayAdmitted(c *Call) bool {
 	cl := c.Client
 	cl.LastCommand = c.Cmd.FullName
 	if invariant.Enabled {
-		e.audit.Accept() // Accept the writes that loaded the AOF's base, perhaps under DEBUG LOADAOF.
+		// Tell the write audit that the writes which loaded the AOF's base, perhaps under DEBUG LOADAOF, were legitimate.
+		e.audit.Accept()
 		e.beginContract()
 	}
 	outerEffects := e.Effects.Count()

@@ -9,23 +9,25 @@ import (
 // Receipts holds the statistics of receipts: the records with which, in strict mode, a session kept by a front port
 // continues on a new primary.
 type Receipts struct {
-	// Covered counts the live sessions that get receipts.
+	// Covered counts the live sessions that can survive a crash of the primary, because their writes get receipts.
 	Covered int
-	// Sessions counts the sessions that have receipts in the server's table, and Bytes is the table's size.
+	// Sessions counts the sessions for which the server holds receipts (records of which requests have run). Bytes is the
+	// total size of those receipts.
 	Sessions, Bytes int
 	// Recovered and Unproven count the sessions that arrived from a lost server with unanswered requests. Recovered ones
 	// continued; Unproven ones were closed, as the server could not tell which requests had run.
 	Recovered, Unproven uint64
 }
 
-// Replication is the current replication status, as far as it is kept by the shell and not by the engine.
+// Replication is the part of the current replication status that the surrounding server keeps, as opposed to the
+// engine.
 type Replication struct {
 	// Primary is nil on a primary.
 	Primary *PrimaryLink
 	// Strict is nil in asynchronous mode.
 	Strict *StrictStatus
 
-	// Receipts holds the statistics of kept sessions, in strict mode.
+	// Receipts holds the statistics of crash recovery for the sessions that front ports keep, in strict mode.
 	Receipts Receipts
 
 	// Stopping is true while the server waits for a successor before it shuts down.
@@ -50,7 +52,7 @@ type StrictStatus struct {
 	// State is the server's syncset.State. Set is the number of the last in-sync set in the server's data, and Members
 	// lists the addresses of that set, separated by commas, the primary's first.
 	State, Set, Members string
-	// LeaseMs is how much longer the lease lasts.
+	// LeaseMs is how much longer the primary's lease (its right to serve data) lasts.
 	LeaseMs int64
 	// Committed is the offset up to which every member of the in-sync set has the stream.
 	Committed int64
@@ -70,8 +72,8 @@ type Sync struct {
 	WrongOffset error
 	// Failover is true if the client asks this server to become the primary first.
 	Failover bool
-	// Ended is the number of the in-sync set that the client, as its primary, has ended for this failover. It is zero if
-	// there is none.
+	// Ended is the number of the in-sync set that the client, the outgoing primary, has stopped leading for this failover.
+	// It is zero if there is none.
 	Ended syncset.Number
 }
 

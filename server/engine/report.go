@@ -13,7 +13,8 @@ type MemoryReport struct {
 	Startup uint64
 	// Clients is the buffers, the bookkeeping and the TLS layers of connections.
 	Clients uint64
-	// Backlog is the memory of the replication stream. While there are replicas, it is at most repl-backlog-size.
+	// Backlog is the memory of the buffered replication stream. While there are replicas, any excess over
+	// repl-backlog-size counts in Replicas instead.
 	Backlog uint64
 	// Replicas is the memory of the replication stream beyond Backlog, which is kept for slow replicas.
 	Replicas uint64

@@ -50,7 +50,7 @@ func (c *Call) ReadPayload(key, i int) (v rdb.Value, ready bool, err error) {
 // canRecord reports whether there is enough memory to propagate a payload whose value takes size bytes. A payload in
 // another server's format has to be serialized again for that.
 func (c *Call) canRecord(payload []byte, size int) bool {
-	const copies = 4 // A draft and a payload each take twice their size while they grow.
+	const copies = 4 // The intermediate form and the payload each take twice their size while they grow.
 	return !c.WantsEffects() || rdb.PayloadVersion(payload).Native() || c.engine.Memory.CanAllocate(copies*size)
 }
 

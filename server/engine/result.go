@@ -21,7 +21,7 @@ func (w *Write) Result(k store.Kind, fill func(*store.Edit), class configs.Notif
 	return n
 }
 
-// resultBatch is about how many elements one effect of EffectAsResult adds.
+// resultBatch is about how many elements EffectAsResult puts in each propagated command.
 const resultBatch = 64
 
 // EffectAsResult propagates the value that Result has stored instead of the command. It is for commands from which a
@@ -61,7 +61,7 @@ func (w *Write) ResultText(n int, reads bool, fill func([]byte), class configs.N
 	w.endResult(n > 0, class, event)
 }
 
-// replace moves en from the scratch database to the key, replacing any value there. existed says that the key existed
+// replace moves en from the scratch database to w's key, replacing any value there. existed says that the key existed
 // before the command, so it is not announced as new.
 func (w *Write) replace(en store.Entry, existed bool) {
 	w.deleteAs(observe.Overwritten)
@@ -101,10 +101,10 @@ func (c *Call) Scratch(k store.Kind, fill func(*store.Edit), use func(store.Entr
 	}
 }
 
-// Reform lets change alter the value's encoding, but not its contents. Only OBJECT ENCODING shows it: there is no event
-// and no effect.
+// Reform lets the callback change alter the value's encoding, but not its contents. Only OBJECT ENCODING shows the
+// difference: there is no keyspace event, and nothing is propagated.
 func (w *Write) Reform(change func(*store.Edit)) {
-	ed := w.edit // Without the copy, every write handle that might come here would escape to the heap.
+	ed := w.edit // Without the copy, every Write that may call Reform would escape to the heap.
 	ed.Begin()
 	change(&ed)
 	w.edit.Became(ed.End())

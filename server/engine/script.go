@@ -63,7 +63,7 @@ type Script struct {
 	Wrote bool
 	// ReplyMax is the longest reply that a command may give the script, in bytes. A longer one is an error.
 	ReplyMax int
-	// Muted is the set of sinks that get none of the effects of the script's commands.
+	// Muted is the set of destinations, such as the AOF or the replicas, to which the script's writes are not propagated.
 	Muted effects.Sinks
 
 	nested
@@ -79,7 +79,8 @@ func (s *Script) Begin(c *Call) {
 
 // End drops what the script's commands have left behind.
 func (s *Script) End() {
-	// With FreeScripts, the commands may have changed more client state than the selected database.
+	// With the FreeScripts switch, scripts may call NoScript commands, which can change more client state than the
+	// selected database.
 	if e := s.call.engine; e.Switches.FreeScripts {
 		e.Disconnect(&s.client)
 		s.client = session.Client{}

@@ -14,7 +14,8 @@ import (
 
 // These tests check that a client cannot tell that a command has run in slices, as a task.
 
-// sliced starts each kind of task for the client c1, on the hashes "h" and "copy".
+// sliced maps each kind of task (a long command that runs in slices) to a function that starts it for the client c1, on
+// the hashes "h" and "copy".
 var sliced = map[string]func(s *enginetest.Server){
 	"copy":    func(s *enginetest.Server) { s.Exec(s.Client("c1"), bytes.Fields([]byte("COPY h copy REPLACE"))) },
 	"restore": func(s *enginetest.Server) { restore(s, "c1", "copy", payloadOf(s, "h")) },
@@ -51,8 +52,9 @@ func TestHiddenCopyCostsNothing(t *testing.T) {
 	}
 }
 
-// TestAdmittedOnce checks that a command is not refused after its task because others have used up memory meanwhile.
-// But commands whose tasks queue behind each other must not all be admitted against the same free memory.
+// TestAdmittedOnce checks commands that run in slices, as tasks. One that has passed the maxmemory check must not be
+// refused at its end because others have used up memory meanwhile. But tasks that queue behind each other must not all
+// pass the check against the same free memory.
 func TestAdmittedOnce(t *testing.T) {
 	s, size := withTwoHashes(t)
 	s.Config.Maxmemory = s.Engine.Memory.Used() + size/2
@@ -115,8 +117,8 @@ func TestMigrateIsLogged(t *testing.T) {
 	}
 }
 
-// TestMonitorShowsTheEffect checks that MONITOR shows a write that arrives during a task before the task's command,
-// which is the order that replicas see.
+// TestMonitorShowsTheEffect sends a write while a long command runs in slices, as a task. MONITOR must show the write
+// before that command, which is the order that replicas see.
 func TestMonitorShowsTheEffect(t *testing.T) {
 	s, _ := withTwoHashes(t)
 	s.Exec(s.Client("monitor"), bytes.Fields([]byte("MONITOR")))

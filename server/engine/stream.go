@@ -19,14 +19,15 @@ import (
 // commands, or closing it for its size, would make this server diverge silently. So the limits for clients do not
 // apply to it:
 //
-//   - its columns of the admission table refuse only invalid commands;
+//   - the admission checks that precede each command refuse it only if it is invalid;
 //   - session.Front.OutputLimit is zero for it, Exec keeps none of its replies, and DrawCount makes no long reply;
 //   - it counts neither for maxmemory-clients nor for timeout;
 //   - its transactions may exceed client-query-buffer-limit, and its values proto-max-bulk-len.
 //
 // Only a lack of memory closes it: see Call.Starved. TestReplayIsNeverRefused tries each of these.
 
-// StringMax is how long a string may become: proto-max-bulk-len, or for a replay client what the machine can hold.
+// StringMax is how long a string may become: proto-max-bulk-len or, in a command from the primary or the AOF, what the
+// machine can hold.
 func (c *Call) StringMax() int {
 	if c.Client.Replays {
 		return c.engine.stringMax
@@ -165,11 +166,12 @@ const (
 	promotionBytes = 4 << 20
 )
 
-// promotion is a REPLICAOF NO ONE that waits for the stream.
+// promotion is the state of a REPLICAOF NO ONE that waits for the replica to execute the rest of its primary's stream.
 type promotion struct {
 	// untilNs is the monotonic time at which the command stops waiting. It is 0 if no command waits.
 	untilNs int64
-	// sent is the most that the primary can have sent when the command arrived, counted like PrimaryLink.Came.
+	// sent is an upper bound on the bytes that the primary had sent on this connection when REPLICAOF NO ONE arrived. It
+	// is comparable with PrimaryLink.Came.
 	sent int64
 }
 
@@ -188,7 +190,8 @@ func awaitStream(c *Call) Verdict {
 	if p == nil {
 		return Proceed()
 	}
-	// A long-past deadline is left over from an earlier promotion, whose client has gone.
+	// Start a new wait, unless one is under way. A deadline that passed long ago is left over from an earlier REPLICAOF NO
+	// ONE, whose client has gone.
 	if w.untilNs == 0 || now > w.untilNs+int64(promotionWait) {
 		*w = promotion{now + int64(promotionWait), p.Came + promotionBytes}
 	}

@@ -109,7 +109,8 @@ var (
 // refusingStates are the states that the entries of refusals set.
 const refusingStates = state.Loading | state.AsyncLoading | state.Replica | state.Stale | state.FewReplicas | state.Disk
 
-// refusals are the rows of the admission table that refuse a client's write, and the limits outside that table.
+// refusals lists the conditions that refuse a client's write: the engine's admission checks, and the limits that are
+// enforced elsewhere.
 var refusals = []refusal{
 	{name: "loading", states: state.Loading, calls: setCall},
 	{name: "loading beside", states: state.AsyncLoading, calls: setCall, client: [][]string{{"SYNC"}}},
@@ -199,8 +200,8 @@ func refusedClient(t *testing.T, r *refusal) {
 	}
 }
 
-// TestReplayRunsEverything checks that every command that may be in a stream has the same result with all refusing
-// states set and all limits small as without them.
+// TestReplayRunsEverything checks that a command from the replication stream or the AOF is never refused: with small
+// limits, and every state set that refuses clients, it has the same result as without them.
 func TestReplayRunsEverything(t *testing.T) {
 	for _, replay := range []bool{false, true} {
 		o, free := newReplayServer(t, replay), newReplayServer(t, replay)

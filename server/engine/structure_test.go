@@ -70,8 +70,8 @@ func TestCallIsNarrow(t *testing.T) {
 	}
 }
 
-// TestPartsOwnTheirFields checks that the parts export no fields, so that the compiler keeps other packages from
-// writing them. No part can refer to Engine, since this package imports them all.
+// TestPartsOwnTheirFields checks that the components in [engine.Parts] export no fields, so that the compiler keeps
+// other packages from writing them. No component can refer to Engine, since this package imports them all.
 func TestPartsOwnTheirFields(t *testing.T) {
 	parts := 0
 	for f := range reflect.TypeFor[engine.Parts]().Fields() {
@@ -94,8 +94,8 @@ func TestPartsOwnTheirFields(t *testing.T) {
 	}
 }
 
-// TestDataCommandsNeedOnlyTheCall keeps the families of the data types away from Call.Server, except for DEBUG's
-// switches.
+// TestDataCommandsNeedOnlyTheCall checks that the command packages of the data types do not use Call.Server, except for
+// DEBUG's switches.
 func TestDataCommandsNeedOnlyTheCall(t *testing.T) {
 	for _, family := range []string{
 		"bitmaps", "bloom", "geo", "hashes", "hyperloglog", "json", "lists", "sets", "sorting", "streams", "strings", "zsets",

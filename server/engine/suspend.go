@@ -84,7 +84,7 @@ func (c *Call) BusyError() error {
 // copy afterwards. Where no client can be served, as under DEBUG LOADAOF, Yield returns at once.
 func (c *Call) Yield(busy error) { c.engine.Yield(busy) }
 
-// Yield is Call.Yield for work that the shell does on behalf of the running command.
+// Yield is Call.Yield for work that server code outside the engine does on behalf of the running command.
 func (e *Engine) Yield(busy error) {
 	if s := &e.suspended; s.running {
 		s.busy = busy
@@ -92,9 +92,9 @@ func (e *Engine) Yield(busy error) {
 	}
 }
 
-// Converse sends the client a reply in the middle of its command. With listen it yields until the client's next
-// request, and returns that request instead of executing it. nil means that the client has left, or StopListening was
-// called.
+// Converse sends the client a reply in the middle of its command. If listen is set, it yields until the client's next
+// request, and returns that request instead of executing it. A nil result means that the client has left, or
+// StopListening was called.
 func (c *Call) Converse(reply []byte, listen bool, busy error) [][]byte {
 	s := &c.engine.suspended
 	s.output = reply
@@ -111,7 +111,7 @@ func (c *Call) StopListening() { c.engine.suspended.listening = false }
 // and then follows the time that other clients see. Otherwise a script that waits for a time would never end.
 func (c *Call) TimeUs() int64 { return c.engine.Clocks().WallUs() }
 
-// Clocks returns the time of Call.TimeUs as both monotonic and wall time, for the shell.
+// Clocks returns the time of Call.TimeUs as both monotonic and wall time, for server code outside the engine.
 func (e *Engine) Clocks() clock.Reading {
 	if s := &e.suspended; s.running && e.Busy() {
 		return s.saved.clock.Clocks()
@@ -119,7 +119,8 @@ func (e *Engine) Clocks() clock.Reading {
 	return e.Front.Clocks()
 }
 
-// passToSuspended gives a request to the command that listens for it, and reports whether there was one.
+// passToSuspended hands the request p to the same client's suspended command, if that command is waiting for one (see
+// [Call.Converse]). It reports whether it did.
 func (e *Engine) passToSuspended(p *Prepared) bool {
 	s := &e.suspended
 	if !s.listening || s.call.Client != p.Client {
@@ -131,8 +132,8 @@ func (e *Engine) passToSuspended(p *Prepared) bool {
 	return true
 }
 
-// mayYield reports whether a command that declares Yields needs the coroutine. EXEC does only if it runs such a
-// command.
+// mayYield reports whether a command with the Yields flag has to run on the coroutine, where it can be suspended. EXEC
+// has to only if its transaction contains such a command.
 func (e *Engine) mayYield(c *Call) bool {
 	if e.depth > 1 || e.Busy() {
 		return false
@@ -154,7 +155,8 @@ func (e *Engine) callOnCoroutine(c *Call) bool {
 	c.keepTouched()
 	c.Argv, cl.ArgvBytes = session.CopyArgv(c.Argv)
 	s.block = session.Block{Kind: session.BlockYield, Argv: c.Argv, StartedNs: c.StartNs}
-	// The new state has one call open, which the caller's deferred pop closes.
+	// Prepare the engine state for the other clients. It starts with one call on its stack, which the caller's deferred
+	// pop removes.
 	s.saved = callState{
 		calls: e.newStack(), depth: 1, pending: effects.HeldOnce(), clock: e.Front.Clock, reply: cl.W.Split(c.mark),
 	}
@@ -216,7 +218,7 @@ func (e *Engine) resume() {
 	cl.Wake()
 }
 
-// suspend returns the engine to the other clients.
+// suspend saves the state of cl's yielding command, so that the engine can serve other clients.
 func (e *Engine) suspend(cl *session.Client) {
 	s := &e.suspended
 	e.swapState(cl)
@@ -231,7 +233,8 @@ func (e *Engine) suspend(cl *session.Client) {
 	e.Front.LastNs = e.Front.Monotonic()
 }
 
-// swapState exchanges the state of the suspended command with that of the other clients.
+// swapState exchanges the engine's current execution state with the saved one. That switches between the suspended
+// command and the commands of other clients.
 func (e *Engine) swapState(cl *session.Client) {
 	s, current := &e.suspended.saved, e.Front.Current()
 	e.calls, s.calls = s.calls, e.calls

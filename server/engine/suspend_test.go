@@ -20,7 +20,7 @@ func TestYield(t *testing.T) {
 	steps := []struct{ input, want string }{
 		{"w: WATCH a", "OK"},
 		{"b: BLPOP l 0", ""},
-		// The first slice follows at once, as at the end of any batch.
+		// The command's first time slice runs at once, as it would at the end of any batch.
 		{"SLOW 3 a b", ""},
 		{"c2: GET a", "(error) BUSY come back later"},
 		{"c2: MULTI", "OK > MULTI > 0 SET a begun > 0 SET b 1700000000000 > EXEC c1 <- (integer) 3"},

@@ -22,7 +22,8 @@ import (
 const (
 	// hugeFields is enough fields to make a hash huge, so that commands process it in a task.
 	hugeFields = 5000
-	// copiedFields is enough fields to keep a COPY, whose steps are longer, busy for as many slices.
+	// copiedFields is enough fields to make a COPY, which handles more fields per step, take as many steps as other
+	// commands do with hugeFields.
 	copiedFields = 8 * hugeFields
 )
 
@@ -153,8 +154,8 @@ func TestDamagedPayload(t *testing.T) {
 	}
 }
 
-// TestTaskWithoutClient checks that a task's resources are freed when its client disconnects, and that the next task
-// then runs.
+// TestTaskWithoutClient checks that a long command that runs in steps (an [engine.Task]) frees its resources when its
+// client disconnects, and that the next such command then runs.
 func TestTaskWithoutClient(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
 	fillHash(s, "c1", "h", "v")
@@ -169,8 +170,8 @@ func TestTaskWithoutClient(t *testing.T) {
 	}
 }
 
-// TestTasksOfOtherClients checks that the commands of a client with CLIENT TRACKING or CLIENT REPLY OFF also run as
-// tasks, and so do not stall other clients.
+// TestTasksOfOtherClients checks that a huge COPY runs in steps (as an [engine.Task]) even for a client with CLIENT
+// TRACKING or CLIENT REPLY OFF, and so does not stall other clients.
 func TestTasksOfOtherClients(t *testing.T) {
 	for _, mode := range []string{"CLIENT TRACKING on", "CLIENT REPLY off"} {
 		s := enginetest.New(t, families.All()...)
@@ -186,7 +187,8 @@ func TestTasksOfOtherClients(t *testing.T) {
 	}
 }
 
-// TestTaskOfStream checks that a task of the primary's stream is stepped by that stream, and ends when the link closes.
+// TestTaskOfStream checks that a long command from the primary's stream (an [engine.Task]) advances through StepStream,
+// and is abandoned when the replication link closes.
 func TestTaskOfStream(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
 	fillFields(s, "c1", "h", "v", copiedFields)
@@ -327,8 +329,8 @@ type packing struct {
 
 func (p *packing) Migrate(m *engine.Migration) { p.m = m }
 
-// TestPackInSlices checks that MIGRATE packs a huge value over several holds of the lock, after the small values that
-// precede it.
+// TestPackInSlices checks that MIGRATE serializes a huge value in several steps, between which the engine lock can be
+// released, and only after the small values that precede it.
 func TestPackInSlices(t *testing.T) {
 	s, p := enginetest.New(t, families.All()...), &packing{}
 	s.Engine.Migrator = p
@@ -354,8 +356,8 @@ func TestPackInSlices(t *testing.T) {
 	p.m.End(nil)
 }
 
-// TestRoleChangesMeanwhile checks that a write with a task is refused if the server has become a replica by the time
-// the task ends.
+// TestRoleChangesMeanwhile checks that a write that runs in steps (an [engine.Task]) is refused if the server has
+// become a replica by the time the last step ends.
 func TestRoleChangesMeanwhile(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
 	fillFields(s, "c1", "h", "v", copiedFields)
@@ -417,8 +419,8 @@ func TestCopyOfTablesStandsAlone(t *testing.T) {
 	}
 }
 
-// TestCopyStepCountsLongElements checks that long elements count toward the size of a copy step, although a bucket only
-// refers to them.
+// TestCopyStepCountsLongElements checks that long elements count toward the size of one step of a COPY, although they
+// are stored outside the hash table's buckets.
 func TestCopyStepCountsLongElements(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
 	fillFields(s, "c1", "h", strings.Repeat("v", 8<<10), 2000)

@@ -95,7 +95,7 @@ func (e *Engine) discard(cl *session.Client) {
 	e.Watches.Unwatch(cl)
 }
 
-// abortExec answers an EXEC that admission has refused.
+// abortExec discards the transaction and answers an EXEC that the pre-execution checks have refused with err.
 func (e *Engine) abortExec(c *Call, err error) {
 	e.discard(c.Client)
 	text := errExecRefused(err).Error()
@@ -145,17 +145,18 @@ func (c *Call) Exec(conditionsHold func(*Call) (bool, error)) error {
 	return nil
 }
 
-// spillsEffects reports whether the transaction's effects may be propagated while it is still running. That requires
-// that nothing can come between them: no other client's effects, and no change of the sinks.
+// spillsEffects reports whether the transaction's writes may be propagated while it is still running. That requires
+// that nothing can come between them: no other client's writes, and no change of their destinations (the AOF and the
+// replication stream).
 func (c *Call) spillsEffects() bool {
 	e, cl := c.engine, c.Client
 	return e.depth == 1 && e.moduleAccess == nil && !replaysAOF(cl) &&
 		command.Flag(cl.Multi.Flags)&(command.Admin|command.Yields) == 0
 }
 
-// affordsEffects reports whether the process has memory for the effects of a large transaction, which cannot stop
-// halfway. It assumes one copy of the queue in each buffer that will hold them: the AOF's, the replication stream's and
-// the effect log's.
+// affordsEffects reports whether the process has the memory to propagate the writes of a large transaction, which
+// cannot stop halfway. It assumes one copy of the queued commands in each buffer that will hold them: the AOF's, the
+// replication stream's and the engine's effect log.
 func (c *Call) affordsEffects() bool {
 	e, cl := c.engine, c.Client
 	if cl.QueuedBytes < largeQueue || cl.Replays || !command.Flag(cl.Multi.Flags).Has(command.Write) {
@@ -193,7 +194,8 @@ func (c *Call) runQueue() {
 		if cl.CloseASAP || cl.Replays {
 			c.Reply.Cut(mark) // The reply will never be read.
 		}
-		// Stop here: after a failed SELECT, the remaining commands would overwrite the keys of another database.
+		// A command from the primary or the AOF has failed, so stop: if it was a SELECT, the remaining commands would
+		// overwrite the keys of another database.
 		if cl.Replays && cl.CloseASAP {
 			break
 		}
@@ -206,7 +208,7 @@ func (e *Engine) execQueued(cl *session.Client, argv [][]byte) {
 	defer e.pop()
 	c.bind(e.Cmds.Lookup(argv))
 	c.StartNs, c.inExec = e.Front.LastNs, true
-	// An earlier command of the transaction has unloaded a module.
+	// The command can be unknown or changed by now if an earlier command of the transaction has unloaded a module.
 	if !c.known || c.flags.Has(command.OfModule) && !c.Cmd.ArityOK(len(argv)) {
 		e.fail(c, session.ErrUnknown(argv))
 		return

@@ -63,7 +63,7 @@ func (c *Call) WriteAsIs(k KeyName) Write {
 	return Write{c: c, key: k, edit: c.DB.At(c.DB.Find(k.Name, k.Hash))}
 }
 
-// anyType is a sentinel that makes open skip the type check.
+// anyType is a special value that makes open skip the type check.
 const anyType store.Type = 255
 
 // open initializes w in place. It is separate from the functions that return a handle, so that they are inlined and the
@@ -327,6 +327,6 @@ func (w *Write) Remove() {
 }
 
 // KeepPace frees garbage in proportion to what the command has stored so far, as the engine does between commands. It
-// is for a command that stores far more than its request holds. No Write may be open, and entries that were read become
-// invalid.
+// is for a command that stores far more bytes than its request contains. No [Write] handle may be open, and store
+// entries read earlier become invalid.
 func (c *Call) KeepPace() { c.Store.KeepPace() }

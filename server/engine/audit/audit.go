@@ -7,14 +7,15 @@ import (
 	"valkey/store"
 )
 
-// Writes compares the store's count of writes with the count that the engine can account for.
+// Writes detects writes to the store that bypass the engine. It compares the store's write count with the count that
+// the engine last accepted.
 type Writes struct {
 	store *store.Store
 	// accepted is the store's count of writes at the last Accept.
 	accepted uint64
 }
 
-// New returns the audit of a store.
+// New returns a detector of writes to st that bypass the engine.
 func New(st *store.Store) *Writes { return &Writes{store: st} }
 
 // Accept declares all writes so far legitimate. A part of the engine calls it after it has changed the store.

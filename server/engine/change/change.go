@@ -17,7 +17,7 @@ type Obstacles uint8
 
 // The obstacles.
 const (
-	NoSet      Obstacles = 1 << iota // Strict mode has no in-sync set; a higher offset would outrank the true data.
+	NoSet      Obstacles = 1 << iota // Strict mode has no in-sync set; a write could outrank newer data in a failover.
 	Restore                          // A backup is about to replace the data.
 	Pause                            // Writes are paused, and another server may take over at this offset.
 	SlotPause                        // Writes to some slots are paused for a slot migration.
@@ -30,20 +30,20 @@ const (
 // Author is a source of changes. Its value is the set of obstacles that stop it.
 type Author Obstacles
 
-// The authors.
+// The sources of changes, each defined by the obstacles that stop it.
 const (
-	// Command is a command that was admitted as a write, with all that it calls. It cannot be undone, so a pause that
-	// begins meanwhile lets it finish.
+	// Command is a command that has passed the admission checks for a write, including everything that it calls. It cannot
+	// be undone, so a pause that begins meanwhile lets it finish.
 	Command = Author(NoSet | Restore)
-	// Unadmitted is any other running code, such as a module's callback.
+	// Unadmitted is running code that was not admitted as a write command, such as a module's callback.
 	Unadmitted = Command | Author(Pause)
 	// Background is a module's timer or thread that has yet to start, and so can still wait.
 	Background = Unadmitted | Author(SlotPause|Congestion)
-	// Expiry deletes the expired keys that reads come across, and Sweep is active expiry in the background.
+	// Expiry is the deletion of expired keys that reads come across, and Sweep is active expiry in the background.
 	Expiry = Unadmitted | Author(Load|Replica)
 	Sweep  = Expiry | Author(Congestion)
-	// Eviction deletes keys to make room for writes, and Shrinking to bring memory down to maxmemory. During a load, the
-	// rest of an append-only file would be applied to missing keys.
+	// Eviction deletes keys to make room for writes, and Shrinking does so to bring memory down to maxmemory. Neither may
+	// run during a load, or the rest of an append-only file would be applied to missing keys.
 	Eviction  = Unadmitted | Author(Load|AsyncLoad)
 	Shrinking = Eviction | Author(Congestion)
 	// Migration deletes the keys that MIGRATE has delivered.
@@ -56,25 +56,26 @@ const (
 	Heartbeat = Message | Author(Pause)
 )
 
-// Closing is the states that can close the gate: whenever there is an obstacle, at least one of them is set.
+// Closing is the server states that can forbid changes to the data: whenever there is an obstacle, at least one of them
+// is set.
 const Closing = state.StreamBlocked | state.Restoring | state.Paused | state.Congested | state.Loading |
 	state.AsyncLoading | state.Replica
 
-// Gate is the change gate of one server: it says who may change the data now. The engine lock guards it.
+// Gate decides, for one server, who may change the data now. The engine lock guards it.
 type Gate struct {
 	states *state.Register
 	pauses *waiting.Pauses
 }
 
-// New returns the gate over a server's states.
+// New returns a Gate, which decides from the server's states and pauses who may change the data.
 func New(states *state.Register, pauses *waiting.Pauses) *Gate {
 	return &Gate{states: states, pauses: pauses}
 }
 
-// Allows reports whether an author may change the data now.
+// Allows reports whether the given source of changes may change the data now.
 func (g *Gate) Allows(by Author) bool { return g.Obstacles(by) == 0 }
 
-// Obstacles returns what stops an author now.
+// Obstacles returns the reasons why the given source of changes may not change the data now.
 func (g *Gate) Obstacles(by Author) Obstacles {
 	if !g.states.Any(Closing) {
 		return 0
@@ -93,7 +94,7 @@ func (g *Gate) current() Obstacles {
 		Replica.when(g.states.Any(state.Replica))
 }
 
-// Passed asserts that a change which has been made could have passed the gate. A load builds the data, and needs no
+// Passed asserts that no obstacle forbade a change that has just been made. A load builds the data, and needs no
 // permission.
 func (g *Gate) Passed() {
 	if invariant.Enabled && !g.states.Any(state.Loading) {

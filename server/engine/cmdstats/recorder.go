@@ -57,7 +57,8 @@ type Recorder struct {
 	counters []Counters
 	logs     [LogKinds]metrics.CommandLog
 	latency  metrics.LatencyMonitor
-	// lanes are the recorders of the event loops' parallel reads. The method Of moves their counts into counters.
+	// lanes holds one recorder per event loop, for reads that run in parallel. [Recorder.Of] moves their counts into
+	// counters.
 	lanes []*Recorder
 }
 
@@ -66,8 +67,8 @@ func New(front *session.Front, commands int) *Recorder {
 	return &Recorder{front: front, counters: make([]Counters, commands)}
 }
 
-// Of returns the counters of the command with this ID, merged from all lanes. Read them at once: they do not stay up to
-// date.
+// Of returns the counters of the command with this ID, summed over all event loops. Read the result at once: it does
+// not stay up to date.
 func (r *Recorder) Of(id int) *Counters {
 	for _, lane := range r.lanes {
 		r.counters[id].take(&lane.counters[id])
@@ -125,7 +126,8 @@ func (r *Recorder) Record(c *session.Call, caller *session.Client, ns int64, req
 	}
 }
 
-// Count is the part of Record that every call needs. It reports whether Note has to follow.
+// Count updates the counters, which is the part of Record that every call needs. It reports whether the caller must
+// also call [Recorder.Note] to log the call.
 func (r *Recorder) Count(c *session.Call, caller *session.Client, ns int64, requestBytes, replyBytes int) bool {
 	r.front.Stats.Commands++
 	r.front.Stats.EventLoopCommandsNs += ns

@@ -218,8 +218,8 @@ func takesPieces(s Sink) bool {
 	return ok || s == nil
 }
 
-// report shows an effect to the observers, and returns the sinks that get it. While the stream is blocked no data
-// changes, and messages such as PUBLISH are dropped.
+// report shows an effect to the observers, and returns the sinks that are to get it. While the replication stream must
+// not grow (state.StreamBlocked), it drops messages such as PUBLISH; no data changes in that state.
 func (l *Log) report(to Sinks, db int, argv [][]byte, known Known) Sinks {
 	e := &l.parsed
 	e.DB = db
@@ -267,7 +267,7 @@ func (l *Log) parse(e *observe.Effect, known Known) {
 // Hold makes the effects that follow stay pending until Propagate. Each Hold is paired with a Release.
 func (l *Log) Hold() { l.pending.holds++ }
 
-// Release undoes a Hold. It propagates nothing.
+// Release undoes a Hold, which keeps effects pending. It does not itself propagate them.
 func (l *Log) Release() { l.pending.holds-- }
 
 // Held reports whether a command is running whose effects may be incomplete.
@@ -314,8 +314,8 @@ func (p *Pending) onlyLapses() bool {
 	return p.spilled == 0
 }
 
-// Spill sends the sinks the effects of a running transaction early, if they are long, so that they do not take memory
-// beside the data. A reader applies none of them before the EXEC that Propagate adds. Until then the sinks must stay
+// Spill sends a running transaction's effects to the sinks (AOF, replicas) early if they are long, so that they do not
+// pile up in memory. A reader applies none of them before the EXEC that Propagate adds. Until then the sinks must stay
 // the same, and get nothing else.
 func (l *Log) Spill() {
 	if p := &l.pending; len(p.wire) >= spillMin && (len(p.list) > 1 || p.spilled > 0) {
@@ -390,7 +390,8 @@ func (l *Log) Truncate(n int) {
 // Exchange swaps the pending effects with other ones, when a command is suspended or resumed.
 func (l *Log) Exchange(other *Pending) { l.pending, *other = *other, l.pending }
 
-// HeldOnce returns a Pending without effects and with one Hold, as for a command that has just begun.
+// HeldOnce returns an empty Pending on which [Log.Hold] has in effect been called once, as for a command that has just
+// begun.
 func HeldOnce() Pending { return Pending{holds: 1} }
 
 // Deletion returns the name of the command that propagates a deletion: UNLINK if lazy, and otherwise DEL.

@@ -5,8 +5,8 @@ import (
 	"valkey/store/rdb"
 )
 
-// cutKeysMax is the most keys with which a script still runs beside a snapshot cut: each cut begins by copying them
-// all, for comparison.
+// cutKeysMax is the most keys with which a snapshot is still kept running during a test script: each snapshot begins by
+// copying all keys, for comparison.
 const cutKeysMax = 2000
 
 // named is a key of a database.
@@ -15,25 +15,25 @@ type named struct {
 	key string
 }
 
-// kept is a key's value, as a DUMP payload, and its expiry time when a cut began.
+// kept is a key's value, as a DUMP payload, and its expiry time, both as they were when a snapshot began.
 type kept struct {
 	payload string
 	at      int64
 }
 
-// cut is a running snapshot cut of a Server's data. Scripts always run beside one, to check that every command
-// preserves old values for it. The cut must not affect a script's output.
+// cut is a running point-in-time snapshot of a Server's data. Test scripts always run while one is in progress, to
+// check that every command preserves the old values that it needs. The snapshot must not affect a script's output.
 type cut struct {
 	running *store.Cut
-	// left holds the keys that the running cut has yet to emit.
+	// left holds the keys that the running snapshot has yet to emit.
 	left map[named]kept
-	// lines counts the script lines so far, which vary the length of the cut's steps.
+	// lines counts the test script's lines so far. It is used to vary how many keys each step of the snapshot emits.
 	lines int
 }
 
 func keptOf(e store.Entry) kept { return kept{string(rdb.DumpPayload(e, false)), e.ExpireAt()} }
 
-// nextCut advances the running cut a little, or begins a new one. The caller holds the engine lock.
+// nextCut advances the running point-in-time snapshot a little, or begins a new one. The caller holds the engine lock.
 func (s *Server) nextCut() {
 	c := &s.cut
 	c.lines++
@@ -69,7 +69,8 @@ func (s *Server) nextCut() {
 	c.running = running
 }
 
-// stepCut advances the cut by about entries keys. When the cut ends, it checks that every key was emitted.
+// stepCut advances the running snapshot by about the given number of keys. When the snapshot ends, it checks that every
+// key was emitted.
 func (s *Server) stepCut(entries int) {
 	if s.cut.running.Step(entries) {
 		return
@@ -80,7 +81,7 @@ func (s *Server) stepCut(entries int) {
 	s.cut.running = nil
 }
 
-// endCut runs the cut to its end.
+// endCut runs the snapshot in progress to its end.
 func (s *Server) endCut() {
 	for s.cut.running != nil {
 		s.stepCut(cutKeysMax)

@@ -1,7 +1,7 @@
 // Package enginetest runs commands on an engine without a network, in virtual time. It serves test scripts that say
 // what commands reply, which effects they propagate to the AOF and the replicas, and which events they publish.
 //
-// A family's test feeds the steps of testdata scripts to a Server:
+// The test of a command package feeds the steps of testdata scripts to a Server:
 //
 //	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 //		s := enginetest.New(t, strings.Commands, keys.Commands)
@@ -22,6 +22,6 @@
 //	stats         counts hits, misses, expired and evicted keys, and changes, since the last such step
 //
 // Arguments are quoted as in redis-cli. A reply is printed on one line; a push or a delayed reply is printed as
-// `c2 <- reply`. A snapshot cut runs beside every script. It must emit the data as of its start, whatever the commands
-// do, and must not affect them. Start reading at Server.Step.
+// `c2 <- reply`. A snapshot is in progress throughout every script. It must emit the data as of its start, whatever
+// the commands do, and must not affect them. Start reading at Server.Step.
 package enginetest

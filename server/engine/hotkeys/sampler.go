@@ -28,7 +28,8 @@ func (s *Sampler) Picks(percent int64) bool {
 	return s.draw(percent)
 }
 
-// draw is the slow path of Picks, at the end of a gap or after a change of the percentage. It draws the next gap.
+// draw is the slow path of Picks, taken when the gap (the number of calls to skip between samples) is used up or the
+// percentage has changed. It picks the next gap at random.
 func (s *Sampler) draw(percent int64) (picked bool) {
 	picked = s.percent == percent || splitmix.Below(&s.random, 100) < uint64(percent)
 	s.percent, s.gap = percent, 0

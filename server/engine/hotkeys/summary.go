@@ -28,7 +28,7 @@ type counter struct {
 	identity
 	name  []byte
 	count uint64
-	// inherited is the part of count that stems from the keys which had the counter before.
+	// inherited is the part of count that was accumulated by the keys which used this counter before the current one.
 	inherited uint64
 	// place is the counter's index in the heap.
 	place int

@@ -13,8 +13,8 @@ import (
 	"valkey/store"
 )
 
-// Tracker counts accesses in the open window, and keeps the last finished one. The engine lock guards it; parallel
-// readers call Add one after the other.
+// Tracker counts key accesses in the current time window, and keeps the counts of the last finished window. The engine
+// lock guards it; commands that read in parallel must take turns to call Add.
 type Tracker struct {
 	config    *configs.Server
 	monotonic func() int64

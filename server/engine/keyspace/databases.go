@@ -39,8 +39,8 @@ func (k *Keyspace) flush(db int, lazy bool) {
 	k.dirty += int64(n)
 }
 
-// PreserveOpaque makes the running snapshot cuts save all modules' values now. Call it before modules learn that all
-// databases are replaced, as they may then drop what their values refer to.
+// PreserveOpaque makes the snapshots in progress save all values of module types now. Call it before modules learn that
+// all databases are replaced, as a module may then free the memory that its values refer to.
 func (k *Keyspace) PreserveOpaque() {
 	for db := range k.store.Each {
 		db.PreserveOpaque()
@@ -68,7 +68,7 @@ func (k *Keyspace) Swap(a, b int) {
 	k.tracking.InvalidateAll()
 }
 
-// Exchange swaps the keys of a second set of databases with the live ones.
+// Exchange swaps the keys of a, a second set of databases, with those of the live databases.
 func (k *Keyspace) Exchange(a *store.Aside) {
 	k.dirty++
 	k.PreserveOpaque()

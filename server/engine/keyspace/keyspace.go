@@ -62,7 +62,7 @@ func (k *Keyspace) Dirty() int64 { return k.dirty }
 // AddDirty counts changes. A negative number subtracts those that have been saved.
 func (k *Keyspace) AddDirty(changes int64) { k.dirty += changes }
 
-// SetDirty replaces the count, after a load.
+// SetDirty sets the count of unsaved changes (see Dirty), after a load.
 func (k *Keyspace) SetDirty(changes int64) { k.dirty = changes }
 
 // Changed announces a key that has been written or deleted. by is the client's command that did it, or nil for the
@@ -106,7 +106,7 @@ func (k *Keyspace) Deleted(db int, key []byte, class configs.NotifyFlags, event 
 	}
 }
 
-// Delete deletes keys on behalf of the server, with the event and the effect of one DEL.
+// Delete deletes keys on behalf of the server. It publishes "del" events, and propagates the deletions as one DEL.
 func (k *Keyspace) Delete(db int, keys [][]byte) {
 	argv := [][]byte{effects.Deletion(false)}
 	for _, key := range keys {

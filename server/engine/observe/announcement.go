@@ -24,7 +24,7 @@ type Kind uint8
 
 // These kinds are announced between two changes of the data, so an observer may write and run commands.
 const (
-	// FlushBegins precedes a flush. It sets Lazy and DB, which may be AllDatabases.
+	// FlushBegins is announced before a flush, with the fields Lazy and DB set. DB may be AllDatabases.
 	FlushBegins Kind = iota
 	// FlushEnded follows a flush. It sets the same fields as FlushBegins.
 	FlushEnded
@@ -35,11 +35,11 @@ const (
 	SaveBegins
 	// BaseBegins precedes the writing of the append-only file's first base file, which also blocks all clients.
 	BaseBegins
-	// SnapshotEnded follows SaveBegins or BaseBegins. It sets Err.
+	// SnapshotEnded is announced after SaveBegins or BaseBegins, with the field Err set on a failure.
 	SnapshotEnded
-	// BackgroundSave follows the start (the cut) of a background snapshot for a file or for replicas.
+	// BackgroundSave is announced once a background snapshot for a file or for replicas has begun.
 	BackgroundSave
-	// BackgroundBase follows the start (the cut) of a background snapshot for a rewrite of the append-only file.
+	// BackgroundBase is announced once a background snapshot for a rewrite of the append-only file has begun.
 	BackgroundBase
 	// FileLoadBegins precedes the load of the RDB file.
 	FileLoadBegins
@@ -51,13 +51,14 @@ const (
 	KeysProgress
 	// CommandsProgress says that a part of the append-only file has been replayed.
 	CommandsProgress
-	// KeyLoaded says that a key has been loaded from a snapshot. It sets DB and Key.
+	// KeyLoaded says that a key has been loaded from a snapshot. The fields DB and Key identify it.
 	KeyLoaded
-	// LoadEnded follows a load. It sets Err.
+	// LoadEnded is announced after a load, with Announcement.Err set if it failed.
 	LoadEnded
 	// AsideBegins says that a primary's snapshot or an uploaded file is about to be loaded into a second set of databases.
 	AsideBegins
-	// AsideEnded says that the second set of databases is about to replace the data, or to be dropped because of Err.
+	// AsideEnded says that the spare set of databases into which a snapshot was loaded is about to replace the data, or to
+	// be dropped because of Err.
 	AsideEnded
 	// RestoreBegins says that an uploaded file is about to replace the data.
 	RestoreBegins
@@ -65,31 +66,32 @@ const (
 
 	// LinkUp says that the link to the primary is up.
 	LinkUp
-	// Configured follows a CONFIG SET. It sets Directives.
+	// Configured is announced after a CONFIG SET, with the directives in Announcement.Directives.
 	Configured
 	// ShutsDown says that the data is safe, and that nothing can stop the shutdown any more.
 	ShutsDown
 
-	// The remaining kinds are also announced while a command has yielded.
+	// The remaining kinds are also announced while a long command, such as a busy script, lets the event loop run.
 
 	// BatchBegins precedes a batch of an event loop.
 	BatchBegins
-	// ClientOpened announces a new connection. It sets Client.
+	// ClientOpened announces a new connection, which is in the field Client.
 	ClientOpened
-	// ClientClosed announces the end of a connection. It sets Client, which the engine may have forgotten already.
+	// ClientClosed announces the end of the connection in Announcement.Client, which the engine may have forgotten
+	// already.
 	ClientClosed
 )
 
 // These kinds may be announced in the middle of a change, either of the data or of the announcing component's state, so
 // an observer must not write or run commands.
 const (
-	// BackgroundEnded follows BackgroundSave or BackgroundBase. It sets Err.
+	// BackgroundEnded is announced after BackgroundSave or BackgroundBase, with the field Err set on a failure.
 	BackgroundEnded Kind = iota + ClientClosed + 1
 	RoleChanged
 	LinkDown
-	// ImportBegins announces an import of slots. It sets Job and Slots.
+	// ImportBegins announces an import of slots, with the fields Job and Slots set.
 	ImportBegins
-	// ImportEnded follows an import of slots. It sets Job, Slots and Err.
+	// ImportEnded is announced after an import of slots, with the fields Job, Slots and Err set.
 	ImportEnded
 	ExportBegins
 	ExportEnded

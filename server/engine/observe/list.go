@@ -12,8 +12,8 @@ type List struct {
 	states *state.Register
 	all    []*Observer
 
-	// Each of these sets holds the states that arm at least one observer with the corresponding callback, so that the hot
-	// path needs only one test.
+	// Each of these sets holds the server states in which at least one observer with the corresponding callback is active,
+	// so that the hot path needs only one test.
 	keys, departures, effects, commands, pushes, memory, announcements state.Set
 }
 
@@ -46,22 +46,22 @@ func (l *List) Add(o Observer) {
 	}
 }
 
-// WantKeys reports whether KeyChanged would reach an observer.
+// WantKeys reports whether any observer currently listens for [List.KeyChanged].
 func (l *List) WantKeys() bool { return l.states.Any(l.keys) }
 
-// WantDepartures reports whether KeyLeaving would reach an observer.
+// WantDepartures reports whether any observer currently listens for [List.KeyLeaving].
 func (l *List) WantDepartures() bool { return l.states.Any(l.departures) }
 
-// WantEffects reports whether Effect or Propagated would reach an observer.
+// WantEffects reports whether any observer currently listens for [List.Effect] or [List.Propagated].
 func (l *List) WantEffects() bool { return l.states.Any(l.effects) }
 
-// WantCommands reports whether Finished would reach an observer.
+// WantCommands reports whether any observer currently listens for finished commands ([List.Finished]).
 func (l *List) WantCommands() bool { return l.states.Any(l.commands) }
 
-// WantPushes reports whether Pushing would reach an observer.
+// WantPushes reports whether any observer currently listens for [List.Pushing].
 func (l *List) WantPushes() bool { return l.states.Any(l.pushes) }
 
-// WantAnnouncements reports whether Announce would reach an observer.
+// WantAnnouncements reports whether any observer currently listens for [List.Announce].
 func (l *List) WantAnnouncements() bool { return l.states.Any(l.announcements) }
 
 // Announce reports what happens to the server as a whole.
@@ -94,7 +94,7 @@ func (l *List) KeyLeaving(db int, key []byte, why Departure) {
 	}
 }
 
-// Flushing reports a flush that is about to happen.
+// Flushing reports that a command is about to delete the keys of a slot or, with AllSlots, of a database.
 func (l *List) Flushing(slot int) {
 	for _, o := range l.all {
 		if o.Flushing != nil && l.states.Any(o.When) {
@@ -130,7 +130,7 @@ func (l *List) Swapped(a, b int) {
 	}
 }
 
-// Effect reports a recorded effect.
+// Effect reports that an effect, a command for the replicas and the AOF, has been recorded.
 func (l *List) Effect(e *Effect) {
 	for _, o := range l.all {
 		if o.Effect != nil && l.states.Any(o.When) {
@@ -139,7 +139,8 @@ func (l *List) Effect(e *Effect) {
 	}
 }
 
-// Propagated reports that the recorded effects have reached their sinks.
+// Propagated reports that the effects (commands to replicate) recorded so far have been passed to the replication
+// stream and the AOF. offset is where the stream now ends.
 func (l *List) Propagated(offset int64) {
 	for _, o := range l.all {
 		if o.Propagated != nil && l.states.Any(o.When) {
@@ -157,7 +158,7 @@ func (l *List) Finished(c *Completion) {
 	}
 }
 
-// Unblocked reports the answer to a blocked command.
+// Unblocked reports that a blocked command has been answered.
 func (l *List) Unblocked(c *Completion) {
 	for _, o := range l.all {
 		if o.Unblocked != nil && l.states.Any(o.When) {
@@ -202,7 +203,7 @@ func (l *List) StatsReset() {
 	}
 }
 
-// Memory adds up what the features hold.
+// Memory adds up the memory that the observers contribute to used_memory.
 func (l *List) Memory() (sum Memory) {
 	if !l.states.Any(l.memory) {
 		return sum

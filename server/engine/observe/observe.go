@@ -12,7 +12,7 @@ import (
 // Observer is a set of callbacks, each of which may be nil. They run under the engine lock, often in the middle of a
 // command. They must not keep their arguments or run commands.
 type Observer struct {
-	// When arms the observer: the callbacks run only while one of these states is set.
+	// When enables the observer: its callbacks run only while the engine is in one of these states.
 	When state.Set
 
 	// KeyChanged runs after a key has been written or deleted.
@@ -57,7 +57,7 @@ type Observer struct {
 // Departure is the reason for which a key's value is removed.
 type Departure uint8
 
-// The departures, as Valkey's modules number them.
+// The reasons for removing a key's value, numbered as in Valkey's module API.
 const (
 	Deleted Departure = iota
 	Expired
@@ -70,10 +70,10 @@ const AllSlots = -1
 
 // Memory is what features hold outside the store, in bytes.
 type Memory struct {
-	// Dataset counts as data, and against maxmemory.
+	// Dataset is the memory that is reported as part of the data set. It counts against maxmemory.
 	Dataset uint64
-	// Streams is the memory of data waiting to be sent, such as effects and rows of aggregations. It does not count
-	// against maxmemory.
+	// Streams is the memory of data waiting to be sent, such as commands to replicate and rows of aggregations. It does
+	// not count against maxmemory.
 	Streams uint64
 }
 
@@ -116,7 +116,7 @@ type Completion struct {
 	// Ns is how long the command ran, or for Unblocked how long it waited.
 	Ns int64
 
-	// RequestBytes is the size of the request on the wire. It is 0 for a command that has waited.
+	// RequestBytes is the size of the request on the wire. It is 0 for a command that was blocked or postponed.
 	RequestBytes int
 	// ReplyAt and ReplyEnd are the bounds of the reply in the client's output buffer.
 	ReplyAt, ReplyEnd int

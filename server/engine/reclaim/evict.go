@@ -108,8 +108,8 @@ func (v *Evictor) HasRoom(limit uint64) bool {
 	return v.memory.limited()-uint64(v.with.Store.Garbage()) <= limit
 }
 
-// Unevictable estimates what would count against maxmemory after every key that the policy allows was evicted. The keys
-// of hidden slots may be left out.
+// Unevictable estimates what would count against maxmemory after every key that the policy allows was evicted. Keys in
+// cluster slots that are hidden from eviction (Store.HideSlots) may be left out.
 func (v *Evictor) Unevictable() uint64 {
 	st := v.with.Store
 	freed := st.Garbage() + st.EvictableBytes(policies[v.with.Front.Config.MaxmemoryPolicy])
@@ -120,9 +120,9 @@ func (v *Evictor) Unevictable() uint64 {
 // freeingSlack lets memory exceed maxmemory by 1/freeingSlack while a module frees values in the background.
 const freeingSlack = 8
 
-// evict frees memory for one time slice, and returns false if nothing more can be evicted. Garbage never causes an
-// eviction or a refusal: the part of it above the limit is freed, and memory does not grow until the remainder has been
-// freed too (store.Store.KeepPace).
+// evict frees memory for one time slice, and returns false if nothing more can be evicted. Deleted data that is not
+// freed yet (garbage) never causes an eviction or an OOM error: the part of it above the limit is freed, and memory
+// does not grow until the remainder has been freed too (store.Store.KeepPace).
 func (v *Evictor) evict() bool {
 	front := v.with.Front
 	st := v.with.Store
@@ -159,7 +159,8 @@ func (v *Evictor) awaitsReplicas() bool {
 	return !v.with.Changes.Allows(change.Shrinking) && v.memory.limited() <= v.level
 }
 
-// SetModuleWork sets what runs after an eviction while state.ModuleWork is set.
+// SetModuleWork sets the function that runs modules' pending callbacks after an eviction. It is called only while
+// state.ModuleWork is set.
 func (v *Evictor) SetModuleWork(run func()) { v.moduleWork = run }
 
 // evictOne evicts a key, if the policy finds one.

@@ -25,7 +25,8 @@ type Expirer struct {
 	fieldsFirst bool
 
 	local localDeadlines
-	// localBehind is true if the last pass over local ran out of time. The fast cycle then makes passes too.
+	// localBehind is true if the last pass over the keys in x.local ran out of time. The fast expiry cycle then makes such
+	// passes too.
 	localBehind bool
 
 	// name, fields and ends are scratch space: the key at hand, the names of its expired fields back to back, and the

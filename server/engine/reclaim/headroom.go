@@ -51,8 +51,9 @@ func (m *Memory) HasPages(n int) bool {
 	return m.headroom.Pages(n)
 }
 
-// HasMargin implements session.Budget. Far from the limit it checks only for the taken bytes instead of the whole
-// margin, so that the system's figures are read less often.
+// HasMargin implements session.Budget: it reports whether margin more bytes may become resident. Far from the memory
+// limit it checks only for taken, the clients' growth since the last check, so that the system's figures are read less
+// often.
 func (m *Memory) HasMargin(taken, margin int) bool {
 	return m.headroom.Pages(min(taken, margin)) && !m.headroom.Tight() || m.HasPages(margin)
 }

@@ -6,9 +6,9 @@ import (
 	"valkey/store"
 )
 
-// Hidden is a database in which a task builds a value that no client sees yet. It does not count against maxmemory:
-// Valkey runs the command in one step, so nothing is evicted or refused while both the new value and the one it
-// replaces exist.
+// Hidden is a database in which a long command builds, in slices, a value that no client sees yet. It does not count
+// against maxmemory. That matches Valkey, which runs the command in one step, and so evicts or refuses nothing while
+// both the new value and the one it replaces exist.
 type Hidden struct {
 	*store.DB
 	aside  *store.Aside

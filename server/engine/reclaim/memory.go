@@ -61,7 +61,8 @@ func (m *Memory) TLS() uint64 {
 	return m.tls()
 }
 
-// exempt returns the bytes that do not count against maxmemory, apart from the features' Streams and TLS.
+// exempt returns the bytes that do not count against maxmemory. It leaves out two amounts that do not count either: TLS
+// buffers and observe.Memory.Streams.
 func (m *Memory) exempt() uint64 {
 	if m.staged == nil {
 		return m.beyondBacklog() + m.hiddenBytes()
@@ -82,7 +83,7 @@ func (m *Memory) NotEvictable() uint64 { return m.exempt() + m.observers.Memory(
 // limited returns the bytes that count against maxmemory: Used minus NotEvictable.
 func (m *Memory) limited() uint64 { return m.own() + m.observers.Memory().Dataset - m.exempt() }
 
-// own is Used without the memory of the features and of TLS.
+// own is Used without the memory of TLS and what the engine's observers hold outside the store.
 func (m *Memory) own() uint64 {
 	return uint64(m.store.Used()+m.Clients()+m.history.Memory()+m.scriptBytes) + BaseMemory
 }

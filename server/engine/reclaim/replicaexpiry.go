@@ -33,10 +33,12 @@ func (x *Expirer) WrittenOnReplica(db int, name []byte) {
 	x.local[string(name)] |= 1 << db
 }
 
-// ForgetLocal forgets all local keys, when a load replaces the data.
+// ForgetLocal forgets which keys with a TTL clients have written directly to this replica. It is called when a load
+// replaces the data.
 func (x *Expirer) ForgetLocal() { x.local = nil }
 
-// Flushed forgets the local keys of an emptied database, whose next keys may be the primary's.
+// Flushed forgets which keys with a TTL clients had written directly to database db of this replica. After the flush,
+// keys of those names may come from the primary, which expires them itself.
 func (x *Expirer) Flushed(db int) {
 	for name, in := range x.local {
 		in &^= 1 << db
@@ -48,8 +50,9 @@ func (x *Expirer) Flushed(db int) {
 	}
 }
 
-// expireLocal deletes expired local keys until the monotonic time limitNs, and reports whether it ran out of time. On a
-// primary it drops the list, since active expiry covers all keys there.
+// expireLocal deletes expired keys that clients wrote directly to this replica, until the monotonic time limitNs. It
+// reports whether it ran out of time. On a primary it forgets those keys instead, since active expiry covers all keys
+// there.
 func (x *Expirer) expireLocal(limitNs int64) (overtime bool) {
 	if !x.with.States.Any(state.Replica) {
 		x.local = nil

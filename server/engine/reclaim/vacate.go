@@ -17,22 +17,23 @@ type Vacator struct {
 
 	// beside is the memory other than the store's data that counted against maxmemory at the last step, in bytes.
 	beside int
-	// owed is how many bytes the store should return to the system: the growth of beside that it has not yet made up for.
-	// It is capped at the excess of resident memory over maxmemory.
+	// owed is how many bytes the store should return to the system, to make up for the growth of the other memory (the
+	// field beside). It is capped at the excess of resident memory over maxmemory.
 	owed int
-	// compacting is true until a round through the keys has ended: most slabs become empty only near its end.
+	// compacting is true until the current pass over all keys has ended: most slabs become empty only near its end.
 	compacting bool
-	// besideAtRound is the value of beside at the end of the last round of compaction.
+	// besideAtRound is the memory outside the store (the field beside) at the end of the last compaction pass.
 	besideAtRound int
 }
 
 const (
-	// Compaction starts only once owed reaches the tolerance: maxmemory/toleranceParts, but at least toleranceMin bytes.
-	// Less is not worth a round through all keys.
+	// Compaction starts only once [Vacator.owed], the bytes to return to the system, reaches the tolerance:
+	// maxmemory/toleranceParts, but at least toleranceMin. Less is not worth a pass over all keys.
 	toleranceParts = 64
 	toleranceMin   = 2 << 20
-	// A step takes vacateSlice, plus vacateSlice for each multiple of the tolerance that is owed, up to vacateSliceMax.
-	// That slows down clients whose memory grows faster than pages are freed.
+	// A step takes vacateSlice, plus another vacateSlice for each multiple of the tolerance (see toleranceParts) that is
+	// due to be returned to the system, up to vacateSliceMax. That slows down clients whose memory grows faster than pages
+	// are freed.
 	vacateSlice    = 250 * time.Microsecond
 	vacateSliceMax = 2 * time.Millisecond
 	// vacateRelease is how many bytes go back to the system between two readings of the clock.
@@ -44,7 +45,8 @@ func NewVacator(evictor *Evictor) *Vacator {
 	return &Vacator{front: evictor.with.Front, store: evictor.with.Store, evictor: evictor}
 }
 
-// Step does a slice of the work after a batch, and reports whether there is more.
+// Step compacts the store and returns free pages to the system for one time slice, after a batch of commands. It
+// reports whether there is more to do.
 func (v *Vacator) Step() (more bool) {
 	maxmemory := int(v.front.Config.Maxmemory)
 	if maxmemory <= 0 {
@@ -66,8 +68,8 @@ func (v *Vacator) Step() (more bool) {
 	return v.owed > 0
 }
 
-// endRound resets owed after a round of compaction during which beside has hardly changed. Some holes cannot be closed,
-// and must not cause endless rounds.
+// endRound is called after a compaction pass over all keys. If the memory outside the store has hardly changed
+// meanwhile, it resets owed: some holes cannot be closed, and must not cause endless passes.
 func (v *Vacator) endRound(tolerance int) {
 	if change := v.beside - v.besideAtRound; max(change, -change) < tolerance/2 && !v.evictor.Running() {
 		v.owed = 0
@@ -75,7 +77,8 @@ func (v *Vacator) endRound(tolerance int) {
 	v.besideAtRound = v.beside
 }
 
-// reckon brings owed up to date, and returns how much of it the store could give back now.
+// reckon updates v.owed, the bytes that the store should return to the system, and returns how much of that it could
+// give back now.
 func (v *Vacator) reckon(maxmemory int) (due int) {
 	limited := int(v.evictor.memory.limited())
 	beside := limited - v.store.Used()

@@ -9,7 +9,8 @@ import (
 	"valkey/server/engine/state"
 )
 
-// State holds the server's replicas and the epoch of its role. The engine lock guards it.
+// State holds the server's replicas, and the highest failover epoch in which it was given its role. The engine lock
+// guards it.
 type State struct {
 	front  *session.Front
 	states *state.Register
@@ -18,7 +19,7 @@ type State struct {
 	replicas []*session.Client
 	// acksWanted is true if a client has begun to wait for replicas in this batch.
 	acksWanted bool
-	// roleEpoch is the highest epoch that has come with REPLICAOF, or 0.
+	// roleEpoch is the highest failover epoch that a REPLICAOF command has carried, or 0.
 	roleEpoch uint64
 }
 
@@ -87,8 +88,8 @@ func (s *State) RefreshGoodReplicas() {
 	s.states.Set(state.FewReplicas, applies && s.GoodReplicas() < c.MinReplicasToWrite)
 }
 
-// RoleEpoch is the latest epoch that came with REPLICAOF.
+// RoleEpoch returns the latest failover epoch that a REPLICAOF command has carried.
 func (s *State) RoleEpoch() uint64 { return s.roleEpoch }
 
-// SetRoleEpoch records the epoch that came with REPLICAOF.
+// SetRoleEpoch records the failover epoch that a REPLICAOF command has carried.
 func (s *State) SetRoleEpoch(epoch uint64) { s.roleEpoch = epoch }

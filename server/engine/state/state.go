@@ -28,12 +28,12 @@ const (
 	Frozen                        // A module reads in the middle of a change, so nothing may expire or move.
 	Unsharded                     // This node of a strict cluster has no slot map, and acts as a standalone server.
 	SoleShard                     // The server's shard has all slots, so Sentinel clients can use it.
-	Adopted                       // The shard began as a fleet, and no slot has moved: non-cluster clients still work.
+	Adopted                       // The shard began outside a cluster and no slot has moved: non-cluster clients work.
 	firstFeature
 )
 
-// FirstTrait is the lowest bit that Register.New never returns. Admission uses the bits from here on for the traits of
-// a single call.
+// FirstTrait is the lowest bit that Register.New never returns. The checks that admit a command use the bits from here
+// on for properties (traits) of a single call, not of the server.
 const FirstTrait Set = 1 << 48
 
 // Register holds the current states of one server. The engine lock guards it.

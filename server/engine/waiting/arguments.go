@@ -13,8 +13,8 @@ type retainer interface {
 }
 
 // Retain keeps a huge request in its receive buffer until release is called. It returns nil for a smaller request,
-// which has to be copied. It also returns nil for a replay client, whose requests are retained only while they wait for
-// a task.
+// which has to be copied. It also returns nil for a client that replays the primary's stream or the AOF, whose requests
+// are retained only while they wait for a Task.
 func Retain(c *session.Call) (release func()) {
 	if c.Client.Replays {
 		return nil
@@ -22,7 +22,7 @@ func Retain(c *session.Call) (release func()) {
 	return retain(c)
 }
 
-// retain is Retain for any client.
+// retain is like Retain, but also for clients that replay the primary's stream or the AOF.
 func retain(c *session.Call) (release func()) {
 	// A command that runs again after a wait has Size 0, and is not in the receive buffer.
 	if r, ok := c.Client.Link.(retainer); ok && c.Size > 0 {
@@ -31,11 +31,11 @@ func retain(c *session.Call) (release func()) {
 	return nil
 }
 
-// keepArguments stores the command's arguments in b, in memory that outlives the batch. places are the wait's entries
-// in the key queues, if any.
+// keepArguments stores a blocking command's arguments in b, in memory that outlives the current batch of commands.
+// places are the client's entries in the queues of the keys that it waits for, if any.
 func (t *Table) keepArguments(c *session.Call, b *session.Block, places []queueEntry) {
 	c.Client.ArgvBytes = session.ArgvBytes(c.Argv)
-	// The resumed command waits again, and keeps its arguments.
+	// A command that was woken and now blocks again reuses the arguments that were stored for its first wait.
 	if was := t.resumed; was != nil && was.Kind != session.BlockTask && &was.Argv[0] == &c.Argv[0] {
 		b.Argv = c.Argv
 		b.Release, was.Release = was.Release, nil
@@ -52,8 +52,8 @@ func (t *Table) keepArguments(c *session.Call, b *session.Block, places []queueE
 	session.MoveArgv(session.MoveArgv(buf, before), after)
 }
 
-// shareNames saves memory by replacing the consecutive arguments that name the queues of places with the queues' own
-// copies of the names. It returns the range argv[from:to] that it has replaced.
+// shareNames saves memory by replacing a blocked command's consecutive key arguments with the copies of those names
+// that its key queues (places) already hold. It returns the range argv[from:to] that it has replaced.
 func shareNames(argv [][]byte, places []queueEntry) (from, to int) {
 	names := func(i int) bool { return bytes.Equal(argv[i], places[i-from].queue.name) }
 	for len(places) > 0 && from < len(argv) && !names(from) {

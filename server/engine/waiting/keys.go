@@ -15,7 +15,7 @@ import (
 // the value lasts. Each command finds its data itself, or queues up again.
 type keyQueues struct {
 	queueIndex
-	// waits has the waits that stand in a queue.
+	// waits maps each client's Block to its wait in the key queues.
 	waits map[*session.Block]*keyWait
 	// onGone counts the queues in which a client waits for the key's deletion.
 	onGone int
@@ -23,9 +23,9 @@ type keyQueues struct {
 	ready []*waitQueue
 	// next is the queue entry that serve visits next. It is nil outside serve.
 	next *queueEntry
-	// served is the key of the queue that serve is visiting, or has visited last.
+	// served is the key whose blocked clients the serve method is retrying, or has retried last.
 	served []byte
-	// round counts the calls of serve.
+	// round counts the calls of serve, so that one call retries no client twice.
 	round uint64
 	// alarm is the time at which RingAlarms next has work, or 0 for never.
 	alarm clock.Instant
@@ -189,7 +189,8 @@ func (t *Table) SetAlarms(db int, o *For) {
 // Retry reruns the command of a client that is blocked on keys. It must end by calling Remove or Requeue.
 type Retry func(cl *session.Client)
 
-// RingAlarms serves the queues whose alarm is due, and returns when to call it again, or 0.
+// RingAlarms retries the blocked clients of each queue whose wake-up time (alarm) has come. It returns when to call it
+// again, or 0.
 func (t *Table) RingAlarms(retry Retry) (nextMs clock.Instant) {
 	k, now := &t.keys, t.front.Now()
 	if k.alarm == 0 || k.alarm > now {
@@ -211,7 +212,8 @@ func (t *Table) RingAlarms(retry Retry) (nextMs clock.Instant) {
 	return k.alarm
 }
 
-// ServeReady serves the queues that are ready, and those that the retried commands make ready.
+// ServeReady retries the blocked clients of the keys that are ready, including keys that the retried commands make
+// ready.
 func (t *Table) ServeReady(retry Retry) {
 	k := &t.keys
 	for len(k.ready) > 0 {
@@ -223,8 +225,8 @@ func (t *Table) ServeReady(retry Retry) {
 	k.ready = nil
 }
 
-// serve retries each client of a queue at most once. A retry may end the waits of other clients, so leave keeps
-// keyQueues.next valid.
+// serve retries each client of a queue at most once. A retry may remove other clients from the queue, so the cursor is
+// kept in keyQueues.next, which keyQueues.leave updates.
 func (t *Table) serve(q *waitQueue, retry Retry) {
 	k := &t.keys
 	k.round++

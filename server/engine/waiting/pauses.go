@@ -8,8 +8,8 @@ import (
 	"valkey/server/engine/state"
 )
 
-// Actions is a set of classes of commands that a pause holds back. Package change holds back everything else that would
-// change data.
+// Actions is a set of the command classes that a pause blocks. Data changes that come from no command are blocked by
+// package change instead.
 type Actions uint8
 
 // The actions of a pause.
@@ -105,15 +105,16 @@ func (p *Pauses) End(r Reason) {
 	}
 	p.states.Set(state.Paused, p.actions != 0)
 	p.demoting = p.demoting && p.actions&Writes != 0
-	// While another pause holds the same actions, a server that has become a replica must not answer READONLY yet.
+	// Recheck postponed commands only if the paused actions have changed. While another pause still blocks writes, a
+	// server that has become a replica must not answer READONLY yet.
 	p.recheck = p.recheck || p.actions != was
 }
 
 // Recheck schedules another admission of the postponed commands after this batch, even during a pause.
 func (p *Pauses) Recheck() { p.recheck = true }
 
-// HoldWriters keeps writers waiting until the current pause ends, although the server becomes a replica. Otherwise they
-// would get READONLY, which admission checks first.
+// HoldWriters keeps paused writers waiting until the current pause ends, even if the server becomes a replica.
+// Otherwise they would get READONLY, since that is checked before the pause.
 func (p *Pauses) HoldWriters() { p.demoting = p.Holds(Writes) }
 
 // HoldsWriters reports whether HoldWriters is in effect.

@@ -39,8 +39,8 @@ func (l *Line) ResumeFirst(run Run) bool {
 	return true
 }
 
-// Postpone keeps a command that admission has delayed: in the given Line, or if that is nil in the list of Resume.
-// Resume runs the command again after each batch, or during a pause when the pause changes.
+// Postpone keeps a command that admission has delayed. It waits in the given Line or, if that is nil, in the table's
+// own list. Resume retries the commands of that list after each batch or, during a pause, when the pause changes.
 func (t *Table) Postpone(c *session.Call, in *Line) {
 	cl, b := c.Client, &session.Block{Kind: session.BlockPostponed, StartedNs: c.StartNs, Alone: c.WaitsAlone()}
 	t.keepArguments(c, b, nil)
@@ -52,7 +52,7 @@ func (t *Table) Postpone(c *session.Call, in *Line) {
 	}
 }
 
-// AwaitUnlock keeps a command that needs a locked key. Resume runs it again when any key has been unlocked.
+// AwaitUnlock postpones a command that needs a locked key. Resume runs it again when any key has been unlocked.
 func (t *Table) AwaitUnlock(c *session.Call) {
 	b := &session.Block{Kind: session.BlockMoving, StartedNs: c.StartNs}
 	t.keepArguments(c, b, nil)
@@ -60,8 +60,8 @@ func (t *Table) AwaitUnlock(c *session.Call) {
 	t.locks.waiting = append(t.locks.waiting, c.Client)
 }
 
-// Resume runs the postponed commands that may be admitted now. If a pause holds them, it returns the end of the first
-// pause, and otherwise 0.
+// Resume runs the postponed commands that may be admitted now. If a client pause still delays them, it returns when the
+// first pause ends, and otherwise 0.
 func (t *Table) Resume(run Run) (nextMs clock.Instant) {
 	if l := t.locks; l.unlocked {
 		list := l.waiting

@@ -32,10 +32,10 @@ type keyWait struct {
 	waiter
 	// entries has one element for each distinct key. It is never reallocated, as the queues point into it.
 	entries []queueEntry
-	// onGone is For.OnGone.
+	// onGone says that the client also wakes when one of its keys loses its value; see For.OnGone.
 	onGone bool
-	// round is keyQueues.round as of the client's last move to the end of its queues. It keeps serve from retrying a
-	// client twice.
+	// round is the value that keyQueues.round had when the client was last moved to the back of its queues. It keeps serve
+	// from retrying a client twice in one pass.
 	round uint64
 }
 

@@ -28,7 +28,8 @@ type Options struct {
 	Take session.Allocator
 }
 
-// Table holds every client whose Block is set, except one whose command has yielded.
+// Table holds every blocked client (one whose Block is set), except a client whose command is still running and has
+// only yielded to let others be served.
 type Table struct {
 	front     *session.Front
 	store     *store.Store
@@ -191,8 +192,8 @@ func (t *Table) Abandon(cl *session.Client) {
 	cl.Wake()
 }
 
-// Complete answers a blocked client whose work was done elsewhere: with OK, or with the error of that work. The whole
-// wait counts as the time of c, which is a copy of the call that has blocked.
+// Complete answers a blocked client whose work was done elsewhere: with OK, or with the error of that work. c is a copy
+// of the call that blocked; the statistics count the whole wait as its duration.
 func (t *Table) Complete(c *session.Call, err error) {
 	cl := c.Client
 	c.Argv, c.Failed = cl.Block.Argv, err != nil
@@ -226,7 +227,7 @@ func (t *Table) writeError(cl *session.Client, err error) {
 	t.front.Stats.CountError(err.Error())
 }
 
-// deliver sends the reply that begins at mark, unless CLIENT REPLY suppresses it.
+// deliver sends the reply that begins at offset mark of the client's output, unless CLIENT REPLY suppresses it.
 func deliver(cl *session.Client, mark int) {
 	session.Suppress(cl, mark, false)
 	cl.FlushPushes()
@@ -245,8 +246,8 @@ func (t *Table) EndShutdownWaits(err error) {
 	}
 }
 
-// ServeReplicaWaits answers the clients whose wait for replicas is over. A command that has set Route.Replicated runs
-// again instead.
+// ServeReplicaWaits answers the clients whose wait for replicas is over. A command that waited for the replicas to run
+// it first (Route.Replicated) is run again instead.
 func (t *Table) ServeReplicaWaits(run Run) {
 	for _, w := range slices.Clone(t.replicas) {
 		cl := w.client

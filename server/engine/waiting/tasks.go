@@ -23,9 +23,10 @@ type Task interface {
 type tasks struct {
 	// queue is in the order of arrival. Only its first task is stepped.
 	queue []clientTask
-	// stream is the task of the primary's stream, which StepStream steps. It is zero if there is none.
+	// stream is the task of a command from the primary's replication stream; StepStream advances it. It is zero if there
+	// is none.
 	stream clientTask
-	// outside holds the tasks that goroutines work on, which are never stepped.
+	// outside holds the tasks that other goroutines carry out. Their Step method is never called.
 	outside map[*session.Client]clientTask
 	// done is the finished task whose command is running again. It is zero at any other time.
 	done clientTask
@@ -39,14 +40,14 @@ type clientTask struct {
 	Past
 }
 
-// Past is what a command carries over into its second run, after its task has finished.
+// Past is what a deferred command carries over into its second run, which follows the end of its Task.
 type Past struct {
 	// Ns is the time that the command and its tasks have used so far, without other clients' time between slices.
 	Ns int64
 	// RequestBytes is the size of the original request on the wire.
 	RequestBytes int
-	// Queued is true if the task has waited for other clients' tasks, whose results took no memory yet when the command
-	// was admitted.
+	// Queued is true if the task has waited behind other clients' tasks. Their results took no memory yet when the command
+	// was admitted, so maxmemory must be checked again.
 	Queued bool
 }
 
@@ -58,7 +59,7 @@ func (t clientTask) end() {
 }
 
 const (
-	// taskElements is how many elements a step gets, and taskSteps how many steps a slice has at most.
+	// taskElements is how many elements a Task may process in one step, and taskSteps is the most steps in one time slice.
 	taskElements = 16
 	taskSteps    = 32
 	// taskSliceNs is the time after which a slice begins no further step.
@@ -89,13 +90,14 @@ func (t *Table) Defer(c *session.Call, task Task) {
 	t.tasks.queue = append(t.tasks.queue, last)
 }
 
-// DeferOutside is Defer for a task that a goroutine works on, and that is never stepped.
+// DeferOutside is like Defer, for a task that another goroutine carries out. The task's Step is never called.
 func (t *Table) DeferOutside(c *session.Call, task Task) {
 	if t.tasks.outside == nil {
 		t.tasks.outside = map[*session.Client]clientTask{}
 	}
 	t.tasks.outside[c.Client] = t.blockFor(c, task)
-	c.Client.Block.Droppable = !c.Cmd.Flags.Has(command.Write) // An abandoned query need not keep its worker.
+	// A read-only task may be dropped if its client disconnects, which frees the goroutine.
+	c.Client.Block.Droppable = !c.Cmd.Flags.Has(command.Write)
 }
 
 // FinishOutside runs the command of a finished DeferOutside task. If the client has left, the task has been ended, and
@@ -124,7 +126,8 @@ func (t *Table) PastOf(cl *session.Client) Past {
 	return Past{}
 }
 
-// StepTasks runs a slice of the first task, and its command once the task is done. It reports whether tasks are left.
+// StepTasks runs one time slice of the first queued task. Once the task is done, it runs the task's command again. It
+// reports whether tasks are left.
 func (t *Table) StepTasks(run Run) (more bool) {
 	if len(t.tasks.queue) == 0 {
 		return false
@@ -141,7 +144,7 @@ func (t *Table) StepTasks(run Run) (more bool) {
 // StreamBusy reports whether a command of the primary's stream waits for its task.
 func (t *Table) StreamBusy() bool { return t.tasks.stream.Task != nil }
 
-// StepStream is StepTasks for the task of the primary's stream.
+// StepStream is like StepTasks, for the task of a command from the primary's replication stream.
 func (t *Table) StepStream(run Run) (more bool) {
 	if !t.StreamBusy() {
 		return false

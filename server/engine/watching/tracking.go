@@ -43,7 +43,7 @@ const (
 	readersFree = 16
 	// readersKept is the largest capacity, in ids, that the scratch space keeps between uses.
 	readersKept = 16 << 10
-	// readEvictions is how many keys the first call of Limit removes at most.
+	// readEvictions is the most keys that one call of Limit removes, unless earlier calls have left the table too large.
 	readEvictions = 100
 )
 
@@ -100,8 +100,8 @@ func (t *Tracking) add(key []byte, id uint64) {
 	t.readers++
 }
 
-// sweep removes disconnected readers from a set. At least half of its members have left, so the amortized cost is
-// constant.
+// sweep removes disconnected clients from a key's set of readers. It runs only when at least half of them have
+// disconnected, so the amortized cost is constant.
 func (t *Tracking) sweep(ed *store.Edit) {
 	for _, id := range t.readersOf(ed.Entry()) {
 		if t.front.Clients.ByID(id) == nil && sets.RemoveMember(ed, packed.Element{Num: int64(id), IsNum: true}) {
@@ -110,7 +110,8 @@ func (t *Tracking) sweep(ed *store.Edit) {
 	}
 }
 
-// readersOf returns the ids in a set. They are valid until the next call.
+// readersOf returns the ids of the clients that track a key, given the key's entry in the table. They are valid until
+// the next call.
 func (t *Tracking) readersOf(en store.Entry) []uint64 {
 	if cap(t.ids) > readersKept {
 		t.ids = nil

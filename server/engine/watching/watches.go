@@ -20,7 +20,7 @@ type Watches struct {
 	clients int
 }
 
-// watchers are the watches of one key. Watch.Place is the index in list.
+// watchers are the watches of one key. Each watch's Place field is its index in list.
 type watchers struct{ list []*session.Watch }
 
 // watchBytes is what one watch costs beside its key, for the accounting of client memory.
@@ -154,7 +154,8 @@ func (t *Watches) Replacing(db, by int) {
 	}
 }
 
-// ReplacingAll is Replacing for a second set of databases that is about to replace the live ones.
+// ReplacingAll aborts the transactions whose watched keys change when the databases in by replace all the live ones.
+// See [Watches.Replacing].
 func (t *Watches) ReplacingAll(by *store.Aside) {
 	for db, byName := range t.byDB {
 		for name, of := range byName {
