@@ -82,8 +82,8 @@ func (c *sender) run() {
 }
 
 // take removes the next migration from the queue. If there is none, stay reports whether the sender should keep
-// waiting. It should not if the idle timeout has passed (long) or there are too many senders, and take then removes it
-// from the Migrator.
+// waiting. The sender must quit if its idle timeout has passed (long is set) or there are too many senders; take then
+// unregisters it from the Migrator.
 func (c *sender) take(long bool) (m *engine.Migration, stay bool) {
 	e := c.m.Engine
 	e.Lock()
@@ -144,7 +144,7 @@ type attempt struct {
 	refused error
 }
 
-// send packs and delivers the migration's keys, a batch of parcels at a time, until none is left or one fails.
+// send delivers the migration's keys to the target, a batch at a time, until none is left or one fails.
 func (t *attempt) send() error {
 	if err := t.connect(); err != nil {
 		return err
@@ -316,7 +316,7 @@ func (t *attempt) restore(w *resp.Writer, p *engine.Parcel, payload []byte) erro
 	return nil
 }
 
-// courierKept is the capacity, in bytes, of the largest buffer that is kept for reuse between parcels.
+// courierKept is the capacity, in bytes, of the largest buffer that is kept for reuse from one key to the next.
 const courierKept = 1 << 20
 
 func (t *attempt) refuse(err error) {
