@@ -16,7 +16,7 @@ func (f *Function) Brief() bool {
 			}
 		case opForPrep, opForIn:
 			return false
-		case opGetIndex, opSelf: // A key that is computed at run time could be any name.
+		case opGetIndex, opSelf: // A key computed at run time could be one of longNames.
 			if i.c() < constantBit {
 				return false
 			}

@@ -31,7 +31,8 @@ const (
 	// the stack.
 	stackSlack    = 4
 	stackSlotsMin = 256 // stackSlotsMin is the initial stack size of the main thread.
-	// roomMin is State.room after a script ends. It is small, because that many slots are cleared after the next script.
+	// roomMin is the number of usable stack slots (State.room) after a script ends. It is small, because that many slots
+	// are cleared after the next script.
 	roomMin        = 48
 	framesMin      = 16
 	stackSlotsKept = 4096

@@ -72,8 +72,8 @@ func (e *jsonEncoder) fail(v Value, why string) {
 	e.state.Errorf("Cannot serialise %s: %s", v.Kind(), why)
 }
 
-// value appends v, which is nested in depth tables. slots is how many stack slots C's cjson would use at this point;
-// PUC's limit on those stops nesting that encodeDepth would allow.
+// value appends v, which is nested in depth tables. slots is how many Lua stack slots C's cjson would use at this
+// point. As in PUC Lua, the limit on those slots can refuse nesting that encodeDepth would allow.
 func (e *jsonEncoder) value(v Value, depth, slots int) {
 	switch v.Kind() {
 	case KindString:
@@ -232,15 +232,16 @@ const hexDigits = "0123456789abcdef"
 
 // The functions below change a setting and return its value. An argument that is nil or missing leaves it unchanged.
 
-// settings raises an error if the running function has more than n arguments.
+// settings checks the arguments of a cjson configuration function: it raises an error if there are more than n.
 func (s *State) settings(n int) {
 	if s.Args() > n {
 		s.ArgError(n+1, "found too many arguments")
 	}
 }
 
-// setInteger pushes and returns argument arg, or was if it is missing, after checking that it is between least and
-// most. Like C's cjson, it always names argument 1 in the error.
+// setInteger pushes and returns the new value of an integer setting: argument number arg, or the current value (was) if
+// that argument is missing. It raises an error unless the value is between least and most. Like C's cjson, it always
+// names argument 1 in the error.
 func (s *State) setInteger(arg int, was, least, most int) int {
 	v := s.OptInt(arg, was)
 	if v < least || v > most {
@@ -252,8 +253,8 @@ func (s *State) setInteger(arg int, was, least, most int) int {
 
 func itoa(i int) string { return string(appendNumber(nil, float64(i))) }
 
-// setOption pushes the setting that argument arg selects from words, and returns its index, or was if the argument is
-// missing. false and true stand for the first two words.
+// setOption pushes the new value of a setting, which argument number arg selects from words, and returns its index in
+// words. If the argument is missing, the current index (was) stays. false and true stand for the first two words.
 func (s *State) setOption(arg, was int, words ...string) int {
 	v := was
 	switch a := s.Arg(arg); a.Kind() {

@@ -239,8 +239,9 @@ func (u *unpacker) value() Value {
 
 func (u *unpacker) text(n int) Value { return u.state.NewString(u.take(n)) }
 
-// array decodes an array of n values. Like table, it keeps the table and the next key on the stack while it fills it.
-// The memory accounting finds them there, and PUC's limit on stack slots stops deep nesting.
+// array decodes an array of n values. Like [unpacker.table], it keeps the new table and the next key on the Lua stack
+// while filling the table. The memory accounting finds them there, and PUC Lua's limit on stack slots stops deep
+// nesting.
 
 func (u *unpacker) array(n int) Value {
 	s := u.state

@@ -103,7 +103,8 @@ func TestCollection(t *testing.T) {
 	}
 }
 
-// TestLongStringsCompareAlike compares each pair several times, since later comparisons use hashes and twin numbers.
+// TestLongStringsCompareAlike compares each pair of strings several times, since repeated comparisons take shortcuts:
+// cached hashes, and a number shared by strings found equal.
 func TestLongStringsCompareAlike(t *testing.T) {
 	const source = `local t, keys = {}, {}
 		for i = 1, 30 do t[i] = ('x'):rep(300) .. i % 7 end

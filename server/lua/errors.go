@@ -123,7 +123,7 @@ func (s *State) failure(level int, parts ...string) *Error {
 	return s.raised(s.NewBytes(text))
 }
 
-// throw lets execute end with err without a panic; see Throw.
+// throw makes the interpreter loop (execute) end with err, without a panic; see Throw.
 func (s *State) throw(err *Error) progress {
 	s.machine.thrown = err
 	return thrown
@@ -174,7 +174,7 @@ func (s *State) compareError(a, b Value) {
 }
 
 func (h *heap) memoryError() Value {
-	if h.noMemory == nil { // It bypasses the accounting, as the limit is already reached.
+	if h.noMemory == nil { // Allocate it uncounted: the limit is already reached.
 		h.noMemory = newStr(len(memoryText))
 		copy(h.noMemory.bytes(), memoryText)
 	}

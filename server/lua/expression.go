@@ -17,7 +17,7 @@ const (
 	exGlobal                         // the global whose name is the constant at index info
 	exIndexed                        // a table field: the table is in register info, the key in register or constant aux
 	exJump                           // a comparison: the jump at index info is taken when it holds
-	// the result of the instruction at index info, whose target register is not chosen yet
+	// exOpen is the result of the instruction at index info, whose target register is not chosen yet.
 	exOpen
 	exRegister // the value in register info
 	exCall     // the results of the call instruction at index info

@@ -89,7 +89,7 @@ func (s *State) NewFunction(f GoFunction) Value {
 type goClosure struct {
 	Function
 	list [1]*upvalue
-	// link.own is the first value, link.at points to second, and link.index is the int.
+	// link holds the captures: link.own is the first value, link.at points to the field second, and link.index is the int.
 	link   upvalue
 	second Value
 }

@@ -26,7 +26,7 @@ type heap struct {
 	epoch uint16
 	// ids is the last number that id has given to an object.
 	ids uint32
-	// twins is the last twin number handed out; see equalBytes.
+	// twins is the last twin number handed out. Long strings that were found equal share such a number; see equalBytes.
 	twins    uint64
 	roots    func(keep func(Value))
 	main     *State
@@ -50,7 +50,7 @@ const (
 	collectBytesMin = 1 << 20   // collectBytesMin is the heap size below which growth triggers no collection.
 	checkBytes      = 256 << 10 // checkBytes is how many bytes may be allocated between two calls of hasRoom.
 	cheapWork       = 20_000    // cheapWork is the cost, in values visited, up to which Memory always runs a collection.
-	// workPerRun is added to that allowance for each script that has run since the last collection.
+	// workPerRun is added to cheapWork for each script that has run since the last collection.
 	workPerRun = 16
 )
 
@@ -86,7 +86,8 @@ func (h *heap) needRoom(n int) {
 	}
 }
 
-// collectFor collects garbage to fit an allocation of n bytes. These are not reachable yet, so they are counted again.
+// collectFor collects garbage to make room for an allocation of n bytes. The collection does not see those bytes, so
+// they are added to the count afterwards.
 func (h *heap) collectFor(n int) {
 	h.collect()
 	if h.used+n > h.max {
@@ -147,8 +148,8 @@ func (s *State) Reserve(n int) {
 	s.heap.needRoom(n)
 }
 
-// hold counts n bytes that the running function keeps in Go memory while other code allocates. They count until the
-// next hold, or until the function ends.
+// hold charges the heap for n bytes that the running function keeps in Go memory while other code allocates. The charge
+// lasts until the next call of hold, or until the function ends.
 func (s *State) hold(n int) {
 	f := &s.frames[s.depth]
 	if n > f.held {

@@ -131,7 +131,7 @@ func (l *lexer) shown() string {
 		return l.source[w.start:w.start+fence] + w.text.text() + l.source[w.end-fence:w.end]
 	}
 	if w.token == 0 {
-		return "" // PUC takes token 0 for no token, and quotes nothing.
+		return "" // PUC Lua treats token 0 as no token, and quotes nothing.
 	}
 	return w.token.String()
 }

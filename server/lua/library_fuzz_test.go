@@ -12,7 +12,8 @@ import (
 // fuzzMemory is the memory limit of a state under fuzzing.
 const fuzzMemory = 64 << 20
 
-// bounded fails the test if the state holds far more memory than input bytes of input justify.
+// bounded fails the test if the Lua state holds far more memory than is reasonable for an input of the given size in
+// bytes.
 func (c callee) bounded(t *testing.T, input int) {
 	if n := c.Memory(); n > 1<<20+500*input {
 		t.Fatalf("%d bytes of memory for %d of input", n, input)

@@ -83,8 +83,8 @@ func invalidNaN() float64 {
 //go:noinline
 func difference(x, y float64) float64 { return x - y }
 
-// partial wraps f to return the same NaNs as C: a NaN argument is returned unchanged, and any other NaN result becomes
-// undefined.
+// partial wraps f to return the same NaNs as C: a NaN argument is returned unchanged, and any other NaN result is
+// replaced by the parameter undefined.
 func partial(f func(float64) float64, undefined float64) func(float64) float64 {
 	return func(x float64) float64 {
 		if r := f(x); r == r {

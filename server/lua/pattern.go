@@ -80,7 +80,7 @@ func (m *matcher) spend(n int) {
 	}
 }
 
-// report is kept apart so that spend is inlined.
+// report passes the counted steps to State.Spend. It is a separate function so that spend can be inlined.
 //
 //go:noinline
 func (m *matcher) report() {

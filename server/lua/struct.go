@@ -55,7 +55,7 @@ func (l *layout) next(at int) (letter byte, size, pad int) {
 	return letter, size, (a - at&(a-1)) & (a - 1) // C uses this formula even if a is no power of two.
 }
 
-// number parses the digits after a format character. It returns without if there are none.
+// number parses the digits after a format character. If there are none, it returns its argument as the default.
 func (l *layout) number(without int) int {
 	if !isDigit(byteAt(l.rest, 0)) {
 		return without

@@ -14,7 +14,7 @@ import (
 // The methods here are raw: no metamethod runs, and only State.RawSet and scripts honor the read-only flag.
 type Table struct {
 	object
-	// absent has a bit for each event that the table, as a metatable, is known to lack.
+	// absent has a bit for each metamethod that the table, as a metatable, is known to lack.
 	absent uint16
 	// free is where the downward search for a free node continues. All nodes from this index on are taken.
 	free  int32
@@ -336,7 +336,8 @@ func (t *Table) after(k Value) (at int, ok bool) {
 	return len(t.array) + int(from/unsafe.Sizeof(node{})) + 1, true
 }
 
-// cameFrom reports whether the node just before the Walk cursor at has the key k, so that the cursor is still valid.
+// cameFrom reports whether at, a cursor of Walk, points just past the node with the key k, so that the cursor is still
+// valid.
 func (t *Table) cameFrom(at int, k Value) bool {
 	i := at - len(t.array) - 1
 	return uint(i) < uint(len(t.nodes)) && k.p != nil && t.nodes[i].key == k
@@ -346,8 +347,8 @@ func (t *Table) cameFrom(at int, k Value) bool {
 // placeholder keeps k's hash, and the node stays in its chain.
 func deadKey(k Value) Value { return Value{unsafe.Pointer(&deadTag), float64((*object)(k.p).hash)} }
 
-// findInWalk is like find, for continuing an iteration. It also finds a removed string key that has become a deadKey,
-// since the script may still hold an equal string.
+// findInWalk is like find, for continuing an iteration. It also finds a removed string key that has been replaced by a
+// placeholder (see [deadKey]), since the script may still hold an equal string.
 func (t *Table) findInWalk(k Value) *node {
 	if n := t.find(k); n != nil || len(t.nodes) == 0 || !k.IsString() {
 		return n

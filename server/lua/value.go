@@ -160,7 +160,8 @@ func newStr(n int) *str {
 	return s
 }
 
-// A string of at least longStr bytes is followed by a twin number of twinBytes; see heap.equalBytes.
+// A string of at least longStr bytes is followed by twinBytes that hold its twin number, which is shared by strings
+// already found equal; see heap.equalBytes.
 const (
 	longStr   = 256
 	twinBytes = 8
