@@ -29,8 +29,8 @@ type BlockedClient struct {
 	// args holds the arguments as the module received them.
 	args   stringList
 	onKeys bool
-	// task tracks the command for the change gate. It is nil for a wait for keys, which passes admission again when it
-	// ends.
+	// task tracks the command while the module works on it in the background, and so may still change data. It is nil for
+	// a command blocked on keys, which goes through the admission checks again when it wakes.
 	task *task
 	// replies collects what the module writes through thread-safe contexts, until the client is answered.
 	replies *replies
@@ -62,7 +62,8 @@ type BlockedClient struct {
 // blockedClients holds the blocked clients of all modules.
 type blockedClients struct {
 	byClient map[*session.Client]*BlockedClient
-	// count is each module's number of blocked clients and promises, which keep it loaded. No entry is 0.
+	// count is each module's number of blocked clients and of its own calls that have blocked ([promise]). These keep the
+	// module loaded. No entry is 0.
 	count map[*Module]int
 }
 

@@ -16,7 +16,7 @@ type letters uint64
 
 // The options. The bit of each is its letter's distance from '!' in ASCII.
 const (
-	// callReplicates is the letter '!', from which the bits of the others are counted.
+	// callReplicates is the option '!' of Call. It has bit 0; each other option's bit is its distance from '!' in ASCII.
 	callReplicates   letters = 1
 	callClientsProto letters = 1 << ('0' - '!')
 	callRESP3        letters = 1 << ('3' - '!')
@@ -67,7 +67,7 @@ func forCCall(ctx *Context, args []*String, options uint64, errno *int32) *callR
 		*errno = int32(syscall.ENOTSUP)
 		return nil
 	}
-	// No call is open if a callback without a context uses a context that the module has kept.
+	// No command is running if the module uses a saved context from a callback that has no context of its own.
 	if host.access.Innermost() == nil {
 		defer host.enter(ctx.module, nil).leave()
 	}

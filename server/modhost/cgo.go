@@ -125,7 +125,7 @@ func usedBytes() uint64 { return atomic.LoadUint64((*uint64)(unsafe.Pointer(&C.v
 // handle identifies a Go object to C code. The object's struct embeds it, and the object lives until release.
 type handle struct{ id cgo.Handle }
 
-// newHandle may be called without the lock.
+// newHandle returns a handle by which C code can refer to object. It does not need the engine lock.
 func newHandle[T any](object *T) handle { return handle{cgo.NewHandle(object)} }
 
 // word returns the handle as an argument for callback.call.

@@ -11,19 +11,20 @@ import (
 	"valkey/server/engine/state"
 )
 
-// changes applies the engine's change gate to modules. Code that has yet to start waits while the gate is closed. Code
-// that is running has its writes refused. Few modules check the result of a write, so the host then replaces their
-// reply by the error.
+// changes applies the engine's change gate, which forbids changes to the data at times such as a write pause, to
+// modules. Code that has yet to start waits while the gate is closed. Code that is running has its writes refused. Few
+// modules check the result of a write, so the host then replaces their reply by the error.
 type changes struct {
 	delayed []delayedWork
 
 	// readers counts the blocked commands that modules are working on and that were not admitted as writes. Their clients
-	// expect an answer during a pause.
+	// expect an answer even while writes are paused.
 	readers int
 	// fromPrimary counts the blocked commands that modules are working on, that may write, and that began on a primary.
 	fromPrimary int
 
-	// refusal is the error of the last write that was refused to the running code. It is nil outside a context.
+	// refusal is the error with which the running module code's last write was refused. It is nil while no module context
+	// is open.
 	refusal error
 	// refusedTo is the module whose write was refused, or nil if that is not known.
 	refusedTo *Module
@@ -39,7 +40,8 @@ type delayedWork struct {
 // refusalWarningMs is the least time between two warnings of refused writes.
 const refusalWarningMs = 10_000
 
-// begin creates and counts the task of a command that blocks. Call end when the module is done with it.
+// begin creates and counts the [task] that tracks a module's blocked command. Call end when the module is done with the
+// command.
 func (ch *changes) begin(c *engine.Call) *task {
 	t := &task{flags: c.Cmd.Flags, onPrimary: !host.engine.States.Any(state.Replica), route: c.Client.Route}
 	t.route.Keyed = t.route.Keyed && ownsSlot(t.route.Slot)
@@ -63,8 +65,8 @@ func (ch *changes) count(t *task, n int) {
 }
 
 // mayStart reports whether a module's background code may start now. serves is the blocked command that it works for,
-// or nil if that is not known. A read or a login must not wait for the gate, so code that may be working for one starts
-// regardless.
+// or nil if that is not known. Such code waits while changes to the data are forbidden. But a read or a login must not
+// wait for that, so code that may be working for one starts regardless.
 func (ch *changes) mayStart(serves *task) bool {
 	switch {
 	case host.saver.running != nil:
@@ -77,7 +79,7 @@ func (ch *changes) mayStart(serves *task) bool {
 	return ch.readers > 0
 }
 
-// start runs background code now, or once it may start.
+// start runs a module's background code now, or later if mayStart does not allow it yet.
 func (ch *changes) start(serves *task, run func()) {
 	if !ch.mayStart(serves) {
 		ch.delayed = append(ch.delayed, delayedWork{serves, run})
@@ -89,7 +91,7 @@ func (ch *changes) start(serves *task, run func()) {
 	run()
 }
 
-// resume runs the delayed code that may start now.
+// resume runs the module code that was delayed while changes to the data were forbidden, if it may start now.
 func (ch *changes) resume() {
 	if len(ch.delayed) == 0 || !ch.mayStart(nil) {
 		return
@@ -105,7 +107,8 @@ func (ch *changes) resume() {
 	}
 }
 
-// outdated implements engine.ModuleHooks.Outdated.
+// outdated returns an error if background module code must not write, because it may serve a blocked command whose
+// writes this server no longer accepts, as after a demotion. It implements engine.ModuleHooks.Outdated.
 func (ch *changes) outdated() error {
 	if t := host.threads.serves; t != nil {
 		return t.displaced()
@@ -129,9 +132,9 @@ func (ch *changes) mayWrite(m *Module) bool {
 	return err == nil
 }
 
-// mayRecord reports whether a command that a module wants replicated is recorded as an effect. It is not if the
-// module's write was refused. But the module may have changed its own value in place, which cannot be refused; the
-// replicas then need the effect even during a pause.
+// mayRecord reports whether a command that a module wants replicated is propagated. It is not if the module's write was
+// refused. But the module may have changed its own value in place, which cannot be refused; the replicas then need the
+// command even while writes are paused.
 func (ch *changes) mayRecord(m *Module, to effects.Sinks) bool {
 	if ch.refusal != nil {
 		return false
@@ -143,7 +146,7 @@ func (ch *changes) mayRecord(m *Module, to effects.Sinks) bool {
 	return err == nil || host.engine.Changes.Allows(change.Message)
 }
 
-// refused notes that a write of the running code has not been made, or may be lost.
+// refused records that a write of the running module code has not been made, or may be lost.
 func (ch *changes) refused(m *Module, err error) {
 	if host.entered > 0 {
 		ch.refusal, ch.refusedTo = err, m
@@ -154,14 +157,14 @@ func (ch *changes) refused(m *Module, err error) {
 	}
 }
 
-// blame runs when ctx ends after a refused write. It makes the commands for which ctx may have worked fail, so that
-// their clients are not told of success.
+// blame runs when the module context ctx ends after one of its writes was refused. It fails every command that ctx may
+// have been serving, so that their clients are not told of success.
 func (ch *changes) blame(ctx *Context) {
 	switch {
 	case !ctx.opened:
 		ch.failCommand(ctx)
 	case host.entered > 0, ctx.purpose == forNotification:
-		// A command has caused this callback, and its own reply is handled separately.
+		// This callback was triggered by a command, whose reply is handled separately.
 	case host.threads.serves != nil:
 		ch.fail(host.threads.serves)
 	default:
@@ -186,7 +189,7 @@ func (ch *changes) failCommand(ctx *Context) {
 		replies.discard()
 		ctx.replyError(ch.refusal)
 	}
-	if ctx.blocked != nil { // A thread may have written the reply.
+	if ctx.blocked != nil { // A module's thread may have written the reply.
 		ch.fail(ctx.blocked.task)
 	}
 }

@@ -13,7 +13,8 @@ import (
 	"valkey/testenv"
 )
 
-// careless is a server on which the client writer waits for a write by the test module "careless".
+// careless is a test server with the module "careless" loaded. Its client in the field writer is waiting for that
+// module to make a write.
 type careless struct {
 	*testenv.Server
 	operator, writer *testenv.Client
@@ -46,7 +47,8 @@ func (x careless) block(t *testing.T, command string) {
 	})
 }
 
-// wantHeld tells the module to write while the change gate is closed, and checks that the write is held back.
+// wantHeld tells the module to write while the server forbids changes to the data (see change.Gate), and checks that
+// the write is held back.
 func (x careless) wantHeld(t *testing.T) {
 	t.Helper()
 	converse(t, x.operator, "GO "+x.way+" => 1")

@@ -254,7 +254,7 @@ func apiAddACLCategory(ctx *Context, name string) error {
 	}
 	switch _, err := host.engine.Cmds.Categories.Add(m.name, name); {
 	case errors.Is(err, command.ErrNameTaken) && m.source.Beside != nil:
-		// The module shares the category with the built-in module that it is loaded beside.
+		// The loaded module shares the category with the built-in module that it runs alongside.
 	case errors.Is(err, command.ErrNameTaken):
 		return syscall.EBUSY
 	case err != nil:

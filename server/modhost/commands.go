@@ -23,8 +23,8 @@ type Command struct {
 	children []*Command
 }
 
-// question is a set of the queries that a command's function answers besides running the command: which arguments are
-// keys, and which are channels.
+// question is a bit set of what the server may ask a module command's function instead of running the command: which
+// arguments are keys, and which are channels.
 type question uint8
 
 const (
@@ -149,13 +149,15 @@ func (m *Module) addCommands() error {
 	return host.engine.AddCommands(list)
 }
 
-// shares reports whether a command exists in the built-in module that m is loaded beside.
+// shares reports whether a command also exists in the built-in module that has the same name as m and is loaded with
+// it.
 func (m *Module) shares(name string) bool {
 	d := host.engine.Cmds.ByFullName([]byte(name))
 	return d != nil && !d.Library && m.source.Beside != nil && d.Module == m.source.Beside.Name
 }
 
-// SharedHandler implements engine.Libraries.
+// SharedHandler returns the loaded module's handler for d, a command that a built-in module also has, or nil. It
+// implements engine.Libraries.
 func (h *Host) SharedHandler(d *command.Decl) engine.Handler {
 	if m := h.find(d.Module); m != nil {
 		if cmd := findCommand(m.commands, d.Name); cmd != nil {

@@ -20,8 +20,8 @@ import (
 type Context struct {
 	c    *C.vm_ctx
 	self handle
-	// own is the context's internal client, used when it acts for no connection. Calls that the context opens also run on
-	// it.
+	// own is the context's internal client, used when it acts for no connection. An engine.Call begun by [Context.open]
+	// also runs as this client.
 	own  session.Client
 	args stringList
 	// keys lists the open keys. Automatic memory closes them when the context ends.
@@ -41,7 +41,7 @@ type contextState struct {
 
 	// call is the client's command, or the call that the context has opened. It is nil in a thread-safe context.
 	call *engine.Call
-	// opened is true if the context has opened call, and so has to close it.
+	// opened is true if the context itself began the engine.Call in the call field, and so has to close it.
 	opened bool
 	// origin is the command that may be blocked: the context's own, or the one that has caused an event. It may be nil.
 	origin *engine.Call
@@ -69,7 +69,7 @@ const (
 	forThread
 )
 
-// newContext needs no lock.
+// newContext allocates a Context and its C counterpart. It does not need the engine lock.
 func newContext() *Context {
 	ctx := &Context{c: cNew[C.vm_ctx]()}
 	ctx.self = newHandle(ctx)
@@ -117,13 +117,13 @@ func (h *Host) enterCommand(m *Module, c *engine.Call, p purpose) *Context {
 	return ctx
 }
 
-// open begins an engine call for the context.
+// open begins an engine.Call that has no command, through which the context's callback reaches the engine.
 func (ctx *Context) open() {
 	ctx.own.Replays = ctx.client != &ctx.own && ctx.client.Replays
 	ctx.call, ctx.opened = host.access.Open(&ctx.own), true
 }
 
-// close ends the engine call that open has begun.
+// close ends the engine.Call that [Context.open] has begun.
 func (ctx *Context) close() {
 	host.access.Close(ctx.call)
 	ctx.call, ctx.opened = nil, false

@@ -78,14 +78,15 @@ func TestALargeValueIsSavedBesideCommands(t *testing.T) {
 	}
 }
 
-// The snapshot's walk is stalled in database 0, so the command on database 1 is what triggers the save of its value.
+// The snapshot's walk is stalled in database 0, so it is the write in database 1 that makes the snapshot save the
+// module's value there.
 func TestACommandWaitsAloneForItsValueWhoseCopyIsCounted(t *testing.T) {
 	s := start(t, "costly", "--rdb-key-save-delay", "600000000")
 	c, writer := s.Client(t), s.Client(t)
 	release := holdCallbacks(t, s)
 	converse(t, writer, "select 1 => OK\ncostly.incr a => 1")
 	converse(t, c, "debug populate 1000 => OK\nbgsave => Background saving started")
-	awaitField(t, c, "current_save_keys_processed", "1") // From here on, nothing is written.
+	awaitField(t, c, "current_save_keys_processed", "1") // From here on, the save makes no progress.
 	if err := writer.Send([]byte("costly.incr a\r\n")); err != nil {
 		t.Fatal(err)
 	}

@@ -149,15 +149,15 @@ func (t *DataType) ID() store.ModuleID { return t.id }
 // LoadsBeside implements store.OpaqueType.
 func (t *DataType) LoadsBeside() bool { return t.module.has(optionHandlesAsyncLoad) }
 
-// LoadsBeside implements persist.Libraries. Even a module without a data type must support async loads, as it would
-// miss the flush event.
+// LoadsBeside implements persist.Libraries: it reports whether all modules support async loads, during which the old
+// data still serves. Even a module without a data type must support them, as it would miss the flush event.
 func (h *Host) LoadsBeside() bool {
 	return !slices.ContainsFunc(h.modules, func(m *Module) bool { return !m.has(optionHandlesAsyncLoad) })
 }
 
-// MisledByUpload implements persist.Libraries. An upload's values are loaded before the flush that removes the old
-// data. A module that indexes its values as it loads them, and clears that index at a flush, would lose the new values
-// from its index.
+// MisledByUpload implements persist.Libraries. The values of an RDB file uploaded with LOADRDB are loaded before the
+// flush that removes the old data. A module that indexes its values as it loads them, and clears that index at a flush,
+// would lose the new values from its index.
 func (h *Host) MisledByUpload() string {
 	for _, l := range h.events.listeners[eventFlush] {
 		if l.module.types > 0 && !l.module.has(optionHandlesAsyncLoad) {
@@ -262,8 +262,8 @@ func (t *DataType) Copy(from, to store.KeyRef, p store.Pointer) (store.Pointer, 
 	return store.Pointer(made), nil
 }
 
-// callWithKey calls newer if it exists, and else older; the two differ only in how they are told the key. If neither
-// exists, it returns the value otherwise.
+// callWithKey calls the newer callback if it exists, and else the older one; the two differ only in how they are told
+// the key. If neither exists, it returns its last argument.
 func (t *DataType) callWithKey(newer, older callback, at store.KeyRef, p store.Pointer, otherwise uintptr) uintptr {
 	if !newer.exists() && !older.exists() {
 		return otherwise

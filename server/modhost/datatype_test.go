@@ -56,7 +56,8 @@ func TestTypeCallbacksAreToldTheKey(t *testing.T) {
 		MODULE UNLOAD notes => ERR Error unloading module: the module exports one or more…`)
 }
 
-// The module fills in every method, so a newer one is called only if the host wrongly reads past the declared version.
+// The test module fills in every data type method, but declares an older version of the methods struct. A newer method
+// is called only if the host wrongly reads past that version.
 func TestOlderVersionsOfTheMethods(t *testing.T) {
 	for version, script := range map[string]string{
 		"1": `
@@ -285,7 +286,8 @@ func TestMigrateAndLoadRDB(t *testing.T) {
 		t.Errorf("a commit: %s", calls)
 	}
 
-	do(f, "NOTE.MOTTO foreign") // Loading the file would replace the module's own motto even before a commit.
+	// Loading this file would replace the module's global data (its motto) even before LOADRDB COMMIT.
+	do(f, "NOTE.MOTTO foreign")
 	upload("cannot load its data beside the present one")
 	converse(t, c, "NOTE.MOTTO => none")
 	testenv.Eventually(t, time.Minute, "the module learns of the failure", func() bool {

@@ -40,8 +40,9 @@ const (
 
 	numberFlags = directiveIsMemory | directiveIsUnsigned
 
-	// directiveIsUnprefixed is Redis's meaning of the same bit: a name without the module's prefix. It is accepted for any
-	// type, so that such modules load, but the prefix stays, as it does in Valkey for their numbers and strings.
+	// directiveIsUnprefixed is what the bit directiveIsUnsigned means in Redis: the directive's name lacks the module's
+	// prefix. It is accepted for directives of any type, so that modules built for Redis load. But the name keeps the
+	// prefix, as it does in Valkey for such modules' numeric and string directives.
 	directiveIsUnprefixed = directiveIsUnsigned
 )
 

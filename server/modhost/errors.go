@@ -42,7 +42,7 @@ const (
 	errBlockTimeout = resp.Error("ERR timeout is out of range")
 )
 
-// errCallNoUser refuses a Call that asks for the permissions of a user.
+// errCallNoUser refuses a module's Call that is to run with a user's permissions, when the context has no user.
 const errCallNoUser = resp.Error("ERR cannot run as user, no user directly attached to context or context's client")
 
 // errOpenReply replaces a reply whose postponed length was never set, which would leave the client waiting for the

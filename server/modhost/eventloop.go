@@ -171,8 +171,8 @@ func (w *watchedFiles) serve() {
 	}
 }
 
-// callWithoutContext calls a function that takes no context. It still opens an engine call, since the function may use
-// a thread-safe context without locking it.
+// callWithoutContext calls a module function that takes no context. It still sets one up, as for any other callback,
+// since the function may use a thread-safe context without locking it.
 func callWithoutContext(function callback, args ...uintptr) {
 	defer host.enter(nil, nil).leave()
 	function.call(args...)
@@ -187,5 +187,5 @@ func apiEventLoopAddOneShot(function callback, data unsafe.Pointer) error {
 	return withErrno(nil)
 }
 
-// postCallback schedules run between two commands, once the change gate lets background code start.
+// postCallback schedules run between two commands, as soon as background code may change the data (see package change).
 func postCallback(run func()) { host.mailbox.post(func() { host.changes.start(nil, run) }) }

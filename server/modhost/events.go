@@ -59,10 +59,10 @@ type events struct {
 	// listeners has a list for each event. A change replaces the list, since a callback may subscribe while it is being
 	// iterated.
 	listeners [eventEnd][]*listener
-	// states has, for each event, the states that stay set while it has a listener.
+	// states has, for each event, the engine's state flags that stay set while the event has a listener.
 	states [eventEnd]state.Set
 
-	// pending holds the callbacks that the method later has deferred, oldest first.
+	// pending holds the callbacks deferred by [events.later], oldest first.
 	pending      []keptCallback
 	pendingBytes int
 	// dropped counts the callbacks that were dropped since the last delivery, because pending was full.
@@ -91,7 +91,8 @@ func (v *events) open(e *engine.Engine) {
 	e.Observers.Add(observe.Observer{When: watched, KeyLeaving: v.keyLeaving})
 }
 
-// arm makes the state g be set whenever at least one of the events in ids has a listener.
+// arm ties the engine's state flags g to the events in ids: the flags are set whenever one of those events has a
+// listener.
 func (v *events) arm(g state.Set, ids ...eventID) {
 	for _, id := range ids {
 		v.states[id] |= g
@@ -135,7 +136,8 @@ func (v *events) forget(m *Module) {
 	}
 }
 
-// prune removes the listeners that have no function, and updates the states.
+// prune drops the listeners of event id that have been unsubscribed, and updates the engine's state flags that say
+// which events have listeners.
 func (v *events) prune(id eventID) {
 	v.listeners[id] = slices.DeleteFunc(slices.Clone(v.listeners[id]), func(l *listener) bool {
 		return !l.function.exists()

@@ -21,7 +21,7 @@ import (
 const (
 	subeventNowPrimary, subeventNowReplica = 0, 1
 
-	// subeventRDBStart and subeventAOFStart serve both saves in the background and loads.
+	// subeventRDBStart and subeventAOFStart are used for both background saves and loads.
 	subeventRDBStart, subeventAOFStart                        = 0, 1
 	subeventSyncRDBStart, subeventSyncAOFStart                = 2, 5
 	subeventReplicationStart                                  = 2
@@ -30,7 +30,7 @@ const (
 	subeventAsyncStart, subeventAsyncAbort, subeventAsyncDone = 0, 1, 2
 
 	subeventFlushStart, subeventFlushEnd = 0, 1
-	// subeventConnected and subeventDisconnected serve clients, replicas and the link to the primary.
+	// subeventConnected and subeventDisconnected are used in the events for clients, replicas and the link to the primary.
 	subeventConnected, subeventDisconnected      = 0, 1
 	subeventModuleLoaded, subeventModuleUnloaded = 0, 1
 	subeventBeforeSleep, subeventAfterSleep      = 0, 1
@@ -39,7 +39,7 @@ const (
 	subeventExportStart, subeventExportAbort, subeventExportDone = 1, 3, 5
 )
 
-// translation is the API event and subevent that correspond to one kind of announcement.
+// translation is the module API's event and subevent for one kind of server-wide event (observe.Announcement).
 type translation struct {
 	id eventID
 	// failed replaces subevent if the announcement has an error.
@@ -80,7 +80,7 @@ func (v *events) announced(a observe.Announcement) {
 	switch a.Kind { // The kinds that are not listed here have an entry in translations.
 	case observe.BatchBegins:
 		v.sleep(false)
-		if !host.engine.Busy() { // Deliver what has happened between two batches before the next command runs.
+		if !host.engine.Busy() { // Deliver keyspace notifications from between batches before the next command runs.
 			host.notifications.deliverIdle()
 		}
 		return
@@ -201,7 +201,7 @@ type progressInfo struct {
 	hz, progress int32
 }
 
-// progressWhole is the progress of a load that is complete.
+// progressWhole is the progress value that means that a load is complete.
 const progressWhole = 1024
 
 // fireProgress fires the loading progress event, at most hz times a second.
@@ -239,7 +239,8 @@ func fireMigration(ev event, a observe.Announcement) {
 	fireWith(ev, info)
 }
 
-// shutDown fires the last event. Modules release their state in it, so no event, timer or work of a thread follows.
+// shutDown fires the shutdown event and unloads the modules. They release their state in that event, so afterwards no
+// event, timer or work from a module's thread may run.
 func (v *events) shutDown() {
 	v.deliver()
 	v.fire(event{id: eventShutdown})
@@ -251,7 +252,8 @@ func (v *events) shutDown() {
 	host.engine.States.Set(host.loaded, false)
 }
 
-// tellRestored fires the events of a load for the keys of a restored file, which have all replaced the data at once.
+// tellRestored fires the events of an RDB load for the keys of a restored file, after those keys have replaced the data
+// in one step.
 func (v *events) tellRestored() {
 	v.fire(event{id: eventLoading, subevent: subeventRDBStart})
 	defer v.fire(event{id: eventLoading, subevent: subeventEnded})

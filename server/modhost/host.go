@@ -23,14 +23,15 @@ var host *Host
 type Host struct {
 	engine *engine.Engine
 	access *engine.ModuleAccess
-	// loaded is the state that is set while a module is loaded or being loaded.
+	// loaded is the engine state flag that is set while any module is loaded or being loaded.
 	loaded state.Set
 	// stopped is true once the server has begun to unload the modules for its shutdown.
 	stopped bool
 
 	// modules is in the order of loading. A module joins it only after its load has succeeded.
 	modules []*Module
-	// joining is the built-in module beside which a module is being loaded right now, or nil.
+	// joining is nil unless a library is being loaded that shares its name with a built-in module. It is then that
+	// built-in module; see configs.Library.Beside.
 	joining  *configs.Module
 	contexts []*Context
 	// entered counts the contexts that have been entered and not left.
@@ -102,7 +103,7 @@ func (h *Host) step(waiting.Run) (nextMs clock.Instant, more bool) {
 	h.saver.updateState()
 	h.trimmer.step()
 	nextMs = waiting.Earlier(h.events.step(), h.timers.fire())
-	// Commands that have waited for the round of saves need another batch to run.
+	// If the background save of module values has just ended, the commands that waited for it need another batch to run.
 	saved := saving && h.saver.running == nil
 	return nextMs, saved || h.engine.Waiting.AnyReady() || h.mailbox.hasWork()
 }

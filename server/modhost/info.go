@@ -31,7 +31,8 @@ type InfoContext struct {
 // AppendInfo implements info.Libraries.
 func (h *Host) AppendInfo(b []byte, names [][]byte) []byte {
 	for _, m := range h.modules {
-		// Skip modules during a round of saves: waiting for it would let monitoring stall the server.
+		// Skip modules while their values are being saved on another thread: no module code may run meanwhile, and waiting
+		// would let monitoring stall the server.
 		if !m.onInfo.exists() || h.saver.running != nil {
 			continue
 		}

@@ -8,8 +8,9 @@ import (
 	"valkey/server/engine/state"
 )
 
-// The key event, which fires before a key is deleted or overwritten, is the only one that interrupts a change, because
-// the module has to find the value still in place. The API forbids writes during it, and here they fail.
+// The key event fires before a key is deleted or overwritten. It is the only module event that fires in the middle of a
+// change, because the module has to find the value still in place. The API forbids writes during it, and here they
+// fail.
 
 type keyInfo struct {
 	version uint64
@@ -29,7 +30,8 @@ func (v *events) keyLeaving(db int, key []byte, why observe.Departure) {
 	})
 }
 
-// frozen reports whether the running callback has interrupted a change of the data, which it may therefore only read.
+// frozen reports whether the running module callback was called in the middle of a change to the data, and so may only
+// read.
 func (h *Host) frozen() bool { return h.types.frozen != nil || h.engine.States.Any(state.Frozen) }
 
 // readsOnly reports whether a command changes nothing in the store, as those that declare command.Parallel do.

@@ -163,8 +163,8 @@ func apiSignalModifiedKey(ctx *Context, name *String) error {
 	return nil
 }
 
-// writable reports whether the key may be written now. Call it only before a write, as it records a refusal by the
-// change gate.
+// writable reports whether the key may be written now. Call it only when about to write: if the server's state forbids
+// changes to the data, it records that as a refused write.
 func (k *Key) writable() bool {
 	return k != nil && k.mode&keyWrite != 0 && host.changes.mayWrite(k.module)
 }
@@ -178,8 +178,8 @@ func (k *Key) entry() store.Entry {
 	return k.stored()
 }
 
-// write opens a write handle on the key. End a change with Noted(0): closing the key announces the change, and the
-// module decides on events and effects.
+// write opens a write handle on the key. End each change with the handle's Noted(0), which notifies nobody: closing the
+// key announces the change, and the module itself decides on keyspace events and replication.
 func (k *Key) write() engine.Write {
 	k.syncViews()
 	return k.writeHandle()

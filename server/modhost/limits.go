@@ -10,13 +10,13 @@ const (
 	// holds on to the whole capacity, so it is small: with its header, it just fills an allocation of 72 bytes.
 	cachedStringBytes = 39
 	cachedStringsMax  = 256
-	// argumentsKept is the longest list of arguments that a context keeps.
+	// argumentsKept is the longest argument slice that a module context keeps for reuse.
 	argumentsKept = 64
 	// replyBytesKept is the largest buffer that is kept for replies, or for the key names of notifications.
 	replyBytesKept = 64 << 10
-	// keysKept is how many closed keys are kept.
+	// keysKept is how many closed key handles are kept for reuse.
 	keysKept = 64
-	// callersKept is how many clients for Call are kept.
+	// callersKept is how many internal clients for the module API's Call are kept for reuse.
 	callersKept = 16
 )
 

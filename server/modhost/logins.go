@@ -37,9 +37,9 @@ type loginWatch struct {
 	data     unsafe.Pointer
 }
 
-// attempt is one login on its way through the deciders. Any of them may block it.
+// attempt is one login on its way through the modules' auth callbacks (deciders). Any of them may block it.
 type attempt struct {
-	// left lists the deciders that have not been asked yet.
+	// left lists the auth callbacks that have not been asked yet.
 	left []*decider
 	// blocked is the attempt's last wait, or nil.
 	blocked *BlockedClient
@@ -49,14 +49,16 @@ type attempt struct {
 	refusal error
 }
 
-// authHandled is the result of a callback that has decided, or blocked the client.
+// authHandled is what a module's authentication callback returns if it has granted or denied the login, or has blocked
+// the client.
 const authHandled = 0
 
 func (l *logins) open(front *session.Front) {
 	l.watched, front.Logins = map[*session.Client]loginWatch{}, l
 }
 
-// Attempt implements session.Logins.
+// Attempt asks the modules' auth callbacks in turn, until one decides the login or blocks the client. It implements
+// session.Logins.
 func (l *logins) Attempt(_ *session.Call, user, password []byte) (decided bool, err error) {
 	a := l.resumed
 	l.resumed = nil
@@ -109,7 +111,7 @@ func (a *attempt) ask(d decider, p purpose, user, password []byte) (decided bool
 	return true, session.ErrWrongPass
 }
 
-// Checked implements session.Logins.
+// Checked tells the modules the outcome of a password check. It implements session.Logins.
 func (l *logins) Checked(cl *session.Client, user []byte, granted bool) {
 	l.announce(cl, user, nil, granted)
 }
@@ -121,8 +123,8 @@ type loginOutcome struct {
 	denied            int32
 }
 
-// announce fires the authentication event for a finished attempt. by is the module that has decided, or nil if the
-// password has.
+// announce fires the authentication event for a finished login attempt. by is the module that granted or denied it, or
+// nil if the password check did.
 func (l *logins) announce(cl *session.Client, user []byte, by *Module, granted bool) {
 	if !host.events.wanted(eventAuthentication) {
 		return
@@ -135,7 +137,7 @@ func (l *logins) announce(cl *session.Client, user []byte, by *Module, granted b
 	fireWith(event{id: eventAuthentication}, outcome)
 }
 
-// Ending implements session.Logins.
+// Ending calls the module's callback, if any, that waits for the client's login to end. It implements session.Logins.
 func (l *logins) Ending(cl *session.Client) {
 	if w, ok := l.watched[cl]; ok {
 		delete(l.watched, cl)
@@ -197,7 +199,7 @@ func logIn(ctx *Context, u *acl.User, w loginWatch, id *uint64) error {
 	}
 	front.LogIn(cl, u)
 	cl.Password = 0
-	if ctx.attempt == nil { // No AUTH could repeat this login on another server, so the session cannot move there.
+	if ctx.attempt == nil { // No AUTH could repeat this login, so the session cannot move to another server.
 		cl.Pin()
 	}
 	if ctx.attempt != nil {

@@ -245,7 +245,7 @@ func (h *Host) find(name string) *Module {
 // Loaded implements engine.Libraries.
 func (h *Host) Loaded() (list []session.Module) {
 	for _, m := range h.modules {
-		if m.source.Beside != nil { // The built-in module is listed for both.
+		if m.source.Beside != nil { // The built-in module of the same name is listed in place of this library.
 			continue
 		}
 		listed := session.Module{

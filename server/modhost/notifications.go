@@ -42,7 +42,8 @@ type notification struct {
 	suppressed []*subscription
 }
 
-// job is work that runs at the end of the outermost call, and whose writes join that call's transaction.
+// job is a module's deferred work. It runs at the end of the outermost command or callback, and its writes join that
+// call's transaction.
 type job struct {
 	module *Module
 	run    func()

@@ -26,7 +26,8 @@ const (
 	channelFlagEnd
 )
 
-// ask calls the command's function to fill p. Its context opens no engine call, as the engine may be in any state.
+// ask calls the module's command function to fill p with the positions of keys or channels. It does not set up a
+// running command in the engine for that, as the engine may be in any state.
 func (cmd *Command) ask(p *positions, argv [][]byte) {
 	ctx := host.takeContext(cmd.module)
 	p.argc = len(argv)

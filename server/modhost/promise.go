@@ -8,7 +8,8 @@ import (
 	"valkey/server/engine"
 )
 
-// promise is a Call whose command has blocked. It ends when the command has ended and the module has freed its reply.
+// promise tracks a command that a module has run with Call, and that has blocked. It lives until the command has ended
+// and the module has freed the reply.
 type promise struct {
 	handle
 	module *Module
@@ -29,8 +30,8 @@ func newPromise(m *Module, caller *engine.Caller, options letters) *promise {
 	return p
 }
 
-// await schedules keep for the end of the blocked command's wait: in one transaction with the command, or after a
-// timeout at the end of the batch.
+// await arranges for [promise.keep] to pass the reply to the module when the blocked command's wait ends. That happens
+// in one transaction with the command or, if the wait timed out, at the end of the batch.
 func (p *promise) await() {
 	p.caller.Client().Block.OnEnd = func() {
 		host.notifications.addJob(p.module, p.keep)

@@ -21,12 +21,12 @@ type saver struct {
 	// noted holds the queued saves that the next StartSaves begins.
 	noted   []func()
 	running *saveRound
-	// resting counts the rounds that still hold up the snapshots' walks. Each does so from its start until shortly after
-	// its end, so that the modules' clients get a turn.
+	// resting counts the rounds of saves (see [saveRound]) that keep snapshots from advancing. A round does so from its
+	// start until shortly after its end, so that the modules' clients get to run.
 	resting int
 	walks   map[*store.Cut]func()
 
-	// unlocked is the running round for as long as its thread has not borrowed the lock, and otherwise nil.
+	// unlocked is the round of saves in progress, until the saver's thread borrows the engine lock. Otherwise it is nil.
 	unlocked atomic.Pointer[saveRound]
 	drafted  atomic.Int64
 }
@@ -39,10 +39,10 @@ type saveRound struct {
 	needsLock, lent, ended chan struct{}
 }
 
-// SavesAside implements store.OpaqueWorker.
+// SavesAside reports whether v should be saved on the saver's thread. It implements store.OpaqueWorker.
 func (*saver) SavesAside(at store.KeyRef, v store.OpaqueValue) bool {
 	t := v.Type.(*DataType)
-	// A module's code is in mid-call, and would resume during the save.
+	// Save on this thread if a module's code is in mid-call, since that code would resume during a background save.
 	if !t.methods.save.exists() || host.entered > 0 || host.engine.Busy() {
 		return false
 	}
@@ -54,7 +54,7 @@ func (*saver) SavesAside(at store.KeyRef, v store.OpaqueValue) bool {
 	return t.MemoryUsage(at, v.Pointer, usageSamples) >= saveAsideBytesMin
 }
 
-// SaveAside implements store.OpaqueWorker.
+// SaveAside queues v, to be saved on the saver's thread after StartSaves. It implements store.OpaqueWorker.
 func (s *saver) SaveAside(w store.ModuleWriter, at store.KeyRef, v store.OpaqueValue, done func()) {
 	t, key := v.Type.(*DataType), newString(nil, at.Key)
 	s.noted = append(s.noted, func() {
@@ -68,7 +68,7 @@ func (s *saver) SaveAside(w store.ModuleWriter, at store.KeyRef, v store.OpaqueV
 	})
 }
 
-// StartSaves implements store.OpaqueWorker.
+// StartSaves begins the queued saves on the saver's thread. It implements store.OpaqueWorker.
 func (s *saver) StartSaves() {
 	if len(s.noted) == 0 {
 		return
@@ -106,7 +106,8 @@ func (s *saver) endRest() {
 	s.walks = nil
 }
 
-// Occupied implements store.OpaqueWorker.
+// Occupied reports whether the snapshot c has to wait for the saver, which then calls wake when c may continue. It
+// implements store.OpaqueWorker.
 func (s *saver) Occupied(c *store.Cut, wake func()) bool {
 	if s.resting == 0 {
 		return false
@@ -118,7 +119,7 @@ func (s *saver) Occupied(c *store.Cut, wake func()) bool {
 	return true
 }
 
-// AwaitSaves implements store.OpaqueWorker.
+// AwaitSaves returns when no value is being saved. It implements store.OpaqueWorker.
 func (s *saver) AwaitSaves() {
 	if s.running != nil {
 		s.await(s.running)
@@ -141,8 +142,8 @@ func (s *saver) await(r *saveRound) {
 	}
 }
 
-// reachEngine runs first in every API function written in Go, except those that a save needs. If the caller is the
-// saver's thread, it borrows the engine lock for the rest of its round.
+// reachEngine is called at the start of every module API function written in Go, except those that a save callback
+// needs. On the saver's thread, it borrows the engine lock until the current round of saves ends.
 func reachEngine() {
 	if r := host.saver.unlocked.Load(); r != nil {
 		r.borrowLock()
@@ -159,7 +160,7 @@ func (r *saveRound) borrowLock() {
 	<-r.lent
 }
 
-// Drafted implements store.OpaqueWorker.
+// Drafted adds to the count of the modules' saved output that is buffered in memory. It implements store.OpaqueWorker.
 func (s *saver) Drafted(bytes int64) { s.drafted.Add(bytes) }
 
 func (s *saver) updateState() {
@@ -167,8 +168,9 @@ func (s *saver) updateState() {
 	e.States.Set(state.ModuleSaves, s.running != nil || e.Store.HasOpaque() && e.Store.Cuts() > 0)
 }
 
-// delays implements engine.ModuleHooks.Delays. It makes the running snapshots save the modules' values that a command
-// names beforehand; they would otherwise do so in the middle of that command.
+// delays reports whether c has to wait for a module's value to be saved. It makes the running snapshots save the
+// modules' values at c's keys first; they would otherwise do so in the middle of c. It implements
+// engine.ModuleHooks.Delays.
 func (s *saver) delays(c *engine.Call) bool {
 	for cmd, argv := range c.Commands {
 		notifies := cmd.Flags.Has(command.Write) && len(host.notifications.subscriptions) > 0

@@ -45,7 +45,7 @@ func (s *String) release() {
 	}
 }
 
-// free is FreeString, for a string that may be automatic memory of ctx.
+// free implements FreeString. If ctx manages s as automatic memory (AutoMemory), it stops doing so.
 func (s *String) free(ctx *Context) {
 	C.vm_auto_remove((*C.vm_ctx)(ctx.pointer()), unsafe.Pointer(s))
 	s.release()
@@ -117,7 +117,7 @@ func (l *stringList) empty(cache *stringCache) {
 	}
 }
 
-// free ends a list that is not reused.
+// free releases the list's strings and its C array, for a list that will not be reused.
 func (l *stringList) free(cache *stringCache) {
 	l.empty(cache)
 	cFree(unsafe.SliceData(l.all))

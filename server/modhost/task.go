@@ -17,7 +17,8 @@ type task struct {
 	onPrimary bool
 	// route is the command's cluster route. Its Keyed is set only if this node owned the slot when the command began.
 	route session.Route
-	// failure is the error of a refused write that may have been made for this command, or nil.
+	// failure is the error with which a write by the module was refused, if that write may have been on behalf of this
+	// command. Otherwise it is nil.
 	failure error
 }
 
@@ -30,7 +31,8 @@ func (t *task) mayWrite() bool { return t.flags&(command.Readonly|command.NoAuth
 
 func (t *task) demoted() bool { return t.onPrimary && host.engine.States.Any(state.Replica) }
 
-// displaced returns an error if the command's writes now belong on another server.
+// displaced returns an error if the command may write, but this server has been demoted or has lost the command's slot
+// since it began.
 func (t *task) displaced() error {
 	switch {
 	case !t.mayWrite():

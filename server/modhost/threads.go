@@ -9,8 +9,8 @@ import (
 	"valkey/server/engine/state"
 )
 
-// A module's threads take the engine lock as the goroutines of the shell do. What a thread does between locking and
-// unlocking is a single engine call, and so one transaction for the replicas.
+// A module's threads take the engine lock as the server's background goroutines do. All that a thread does between
+// locking and unlocking counts as one command, and so reaches the replicas as one transaction.
 
 // apiGetThreadSafeContext needs no lock. b may be nil.
 func apiGetThreadSafeContext(b *BlockedClient) *Context {
@@ -32,8 +32,8 @@ func apiGetDetachedThreadSafeContext(of *Context) *Context {
 	return ctx
 }
 
-// apiFreeThreadSafeContext needs no lock. Closing open keys does, so a context with open keys is freed through the
-// mailbox.
+// apiFreeThreadSafeContext may be called without the engine lock. Closing open keys needs that lock, so a context with
+// open keys is queued in the mailbox, to be freed later under the lock.
 func apiFreeThreadSafeContext(ctx *Context) {
 	if len(ctx.keys) > 0 {
 		host.mailbox.post(func() {
@@ -47,7 +47,7 @@ func apiFreeThreadSafeContext(ctx *Context) {
 
 // threads is what the modules' threads share.
 type threads struct {
-	// call is the context that is entered while a thread holds the lock.
+	// call is the module context that is current while a module's thread holds the engine lock.
 	call *Context
 	// serves is the task of the blocked command whose thread-safe context holds the lock. It is nil for any other context.
 	serves *task
@@ -83,8 +83,9 @@ func (t *threads) lock(ctx *Context, try bool) bool {
 	return false
 }
 
-// mayLock reports whether a thread that works for serves may take the lock. As in Valkey, it may not before the server
-// runs, during a load, or after a shutdown. The change gate must also let it start.
+// mayLock reports whether a module's thread may take the engine lock. serves is the blocked command that it works for,
+// or nil. As in Valkey, it may not before the server runs, during a load, or after a shutdown. host.changes, which
+// decides when modules may change the data, must also let it start.
 func mayLock(serves *task) bool {
 	running := host.mailbox.started && !host.stopped && !host.engine.States.Any(state.Loading)
 	return running && host.changes.mayStart(serves)

@@ -43,7 +43,8 @@ type typeCallState struct {
 	// refusedCall is true once the callback has tried to call a command.
 	refusedCall bool
 
-	// sequence is the digest of the open sequence, and sequences the XOR of those that have ended.
+	// sequence is the digest of the elements added since the last DigestEndSequence, and sequences is the XOR of the
+	// digests of the sequences already ended.
 	sequence, sequences store.Digest
 }
 
@@ -87,7 +88,8 @@ func (t *DataType) beginFrozen(at store.KeyRef) *typeCall {
 	return c
 }
 
-// beginLoad begins a load callback, which may change the data: nothing is stored until it returns.
+// beginLoad begins a module's load callback. The callback may change the data set, since the value that it loads is not
+// stored until it returns.
 func (t *DataType) beginLoad(at store.KeyRef) *typeCall {
 	c := t.begin(at)
 	c.ctx = host.enter(t.module, nil)
@@ -118,7 +120,7 @@ func (t *DataType) beginDetached() *typeCall {
 	return c
 }
 
-// locate sets the database and key of a detached callback.
+// locate sets the database and key of a callback that was begun with [DataType.beginDetached].
 func (c *typeCall) locate(db int, key *String) {
 	c.io.db = C.int(db)
 	c.io.key = (*C.vm_string)(key)
@@ -140,7 +142,7 @@ func (calls *typeCalls) refusesCall() bool {
 	return calls.frozen != nil
 }
 
-// word and key return the IO and the key's name as arguments for callback.call.
+// word returns the address of the callback's IO struct, and key that of the key's name, as arguments for callback.call.
 func (c *typeCall) word() uintptr { return address(c.io) }
 func (c *typeCall) key() uintptr  { return address(c.io.key) }
 

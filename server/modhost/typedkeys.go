@@ -23,7 +23,7 @@ func (k *Key) toRead(t store.Type) (store.Entry, error) {
 	}
 }
 
-// toChange is toRead for a key that must be open for writing.
+// toChange is like [Key.toRead], but also requires the key to be open for writing.
 func (k *Key) toChange(t store.Type) (store.Entry, error) {
 	en, err := k.toRead(t)
 	if err == nil && !k.writable() {
@@ -32,7 +32,7 @@ func (k *Key) toChange(t store.Type) (store.Entry, error) {
 	return en, err
 }
 
-// toFill is toChange for a key that may have no value yet.
+// toFill is like [Key.toChange], but also accepts a key that has no value yet.
 func (k *Key) toFill(t store.Type) (store.Entry, error) {
 	switch en := k.entry(); {
 	case k == nil || en.Exists():

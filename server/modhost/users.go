@@ -126,8 +126,8 @@ func deniedUnless(allowed bool) error {
 	return syscall.EACCES
 }
 
-// apiACLCheckCommandPermissions is given no database. It checks against a number that does not exist, which only a user
-// with access to all databases passes.
+// apiACLCheckCommandPermissions checks whether u may run a command. The module API passes no database, so it checks
+// against a database number that does not exist, which only a user with access to all databases passes.
 func apiACLCheckCommandPermissions(u *User, args []*String) error {
 	_, err := u.check(args, host.engine.Store.Databases(), syscall.ENOENT)
 	return err

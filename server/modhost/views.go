@@ -18,7 +18,8 @@ import (
 type view struct {
 	pinned *store.Pinned
 	copied *String
-	// synced is the content that copied had when it last equalled the value. It is set exactly if copied is.
+	// synced is the content that the module's copy had when it last equalled the stored value, so that the module's
+	// changes can be detected. It is nil exactly when copied is nil.
 	synced *String
 }
 
@@ -45,8 +46,8 @@ func apiStringDMA(k *Key, length *uint64, mode int) unsafe.Pointer {
 	return unsafe.Pointer(k.view.copied.data)
 }
 
-// pin makes the stored value itself the view. It returns false if the callback is frozen, or if writes is set and the
-// change gate would refuse them.
+// pin gives a StringDMA caller the stored value itself instead of a copy. It returns false if the running callback may
+// only read, or if writes is set and the server would refuse a write now.
 func (k *Key) pin(writes bool) bool {
 	if host.frozen() || writes && host.access.ChangeRefusal(false) != nil {
 		return false
@@ -90,7 +91,8 @@ func (k *Key) syncView() {
 	copy(synced, copied)
 }
 
-// syncViews syncs the views of this key, which the module may have opened twice. It precedes each use of the key.
+// syncViews reconciles the key's value with the memory that StringDMA has given the module, which may have opened the
+// key twice. It precedes each use of the key.
 func (k *Key) syncViews() {
 	if other := host.viewers[k.hash]; other != nil && other != k {
 		other.syncView()
@@ -98,8 +100,8 @@ func (k *Key) syncViews() {
 	k.syncView()
 }
 
-// syncViewsOf syncs the views of the keys in argv, before and after a command that a module calls. Any argument may be
-// a key.
+// syncViewsOf reconciles the values of the keys in argv with the memory that StringDMA has given a module. It runs
+// before and after a command that a module calls. Any argument may be a key.
 func syncViewsOf(argv [][]byte) {
 	if len(host.viewers) == 0 {
 		return

@@ -14,7 +14,7 @@ type kind struct {
 	fromC, toC string
 }
 
-// word is one C parameter, with its type in an exported Go function and in a module.
+// word is one C parameter. exported is its type in the exported Go function, and c its type as a module declares it.
 type word struct{ exported, c string }
 
 var (

@@ -13,7 +13,7 @@ import (
 	"strings"
 )
 
-// sources are the functions that the package implements, by their names without a prefix.
+// sources lists the functions that package modhost implements, keyed by name without the prefix (api, forC or vm_).
 type sources struct {
 	// api holds the Go functions named apiName, which are part of the API.
 	api map[string]goFunction
@@ -28,7 +28,7 @@ type goFunction struct {
 	name   string
 	params []kind
 	result *kind
-	// fails is true if the function returns an error beside its result, for errno.
+	// fails is true if the function also returns an error, which C callers get as errno.
 	fails bool
 }
 
@@ -93,7 +93,7 @@ func (src *sources) readGo(decls []ast.Decl) error {
 	return nil
 }
 
-// objectTypes returns the structs that embed a handle.
+// objectTypes returns the names of the structs that embed the type handle, through which C code can refer to them.
 func objectTypes(decls []ast.Decl) (names []string) {
 	isHandle := func(f *ast.Field) bool { return len(f.Names) == 0 && types.ExprString(f.Type) == "handle" }
 	for _, decl := range decls {
