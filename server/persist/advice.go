@@ -12,8 +12,8 @@ import (
 // adviseOfSnapshot calls advise for data that was loaded from a snapshot alone, with no AOF commands on top.
 func (l *loader) adviseOfSnapshot() { l.advise(func() bool { return l.writer.kind == byValkey }) }
 
-// advise logs upgrade warnings if clients may get different replies from the loaded data than from the server that
-// wrote it. isEarly reports whether a release before 0.5.0 may have written the data. The engine lock is held.
+// advise logs upgrade warnings if this server may answer clients differently from the server that wrote the loaded
+// data. isEarly reports whether a release before 0.5.0 may have written the data. The engine lock is held.
 func (l *loader) advise(isEarly func() bool) {
 	if !slices.ContainsFunc(l.config.Loadmodule, configs.LoadedModule.AsRedis) {
 		return

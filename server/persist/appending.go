@@ -111,13 +111,15 @@ func (s *Storage) setAppendonly(on bool) error {
 	case !on && s.HasSlotMap() && s.schedule.Log.On:
 		return errShardLog
 	case !on:
-		s.markLog() // The last position note must lack strict mode's data id, as the AOF misses all later writes.
+		// The AOF will miss all later writes. So record a last position without strict mode's data id, which would certify
+		// that the AOF has lost nothing.
+		s.markLog()
 		s.stopLog()
 	}
 	return nil
 }
 
-// startLog turns the AOF on. Effects are appended from the snapshot cut of its first rewrite onward.
+// startLog turns the AOF on. Writes are appended from the moment at which its first rewrite begins its snapshot.
 func (s *Storage) startLog(byHand bool) {
 	s.appending.endedBadly = false
 	s.step(core.LogOn{ByHand: byHand, InExec: s.engine.InExec()})
@@ -135,7 +137,7 @@ func (s *Storage) stopLog() {
 	s.wakeKeepLog()
 }
 
-// leaveFiles stops appending effects to the AOF. A call of closeStopped must follow, to close the file.
+// leaveFiles stops appending writes to the AOF. A call of closeStopped must follow, to close the file.
 func (s *Storage) leaveFiles() {
 	a := &s.appending
 	a.stops = true
@@ -282,16 +284,16 @@ func (s *Storage) TendLog(nowMs clock.Instant) (nextMs clock.Instant) {
 	return a.nextCheckMs
 }
 
-// markLog tells the AOF which replication position its appended commands reach. It must precede every commit, because
-// the last mark determines which offset the commit makes durable. The engine lock is held.
+// markLog tells the AOF which replication position its appended commands reach. It must precede every commit of the
+// AOF, because the last position given determines which offset the commit makes durable. The engine lock is held.
 func (s *Storage) markLog() {
 	if s.engine.Effects.AOF() != nil && !s.history.Behind() {
 		s.appending.log.Mark(s.position())
 	}
 }
 
-// position returns the data's replication position, for the AOF's notes. Without a backlog no replica can share the
-// history, so the position has no id and is not written.
+// position returns the data's replication position, to be recorded in the AOF. Without a backlog no replica can share
+// the history, so the position has no replication id and is not recorded.
 func (s *Storage) position() aof.Position {
 	h := s.history
 	if !h.Active() {

@@ -14,9 +14,9 @@ import (
 // writes and flushes act differently in Redis and in Valkey. It implements engine.Authorship, and is used under the
 // engine lock.
 //
-// A command keeps the meaning that it had when this project first served it. Our releases all log JSON writes in
-// Valkey's meaning. Commands can be Redis's only if Redis wrote the AOF's base, and then the first of our releases that
-// loaded them (their heir) has fixed their meaning.
+// A command is always replayed with the semantics that it had when one of our releases first ran it. Our releases all
+// log JSON writes with Valkey's semantics. Commands can be Redis's only if Redis wrote the AOF's base file. Their
+// semantics are then those of the first of our releases that loaded them (their heir).
 type authorship struct {
 	config *configs.Config
 	base   writer
@@ -29,9 +29,10 @@ type authorship struct {
 	part  int
 	start int64
 
-	// assumed and clues concern unclaimed commands: neither their author nor a release that has loaded them is known.
+	// assumed and clues concern commands of unknown origin: the AOF shows neither which server logged them, nor which
+	// release has loaded them since.
 
-	// assumed is true if the meaning of an unclaimed command had to be guessed.
+	// assumed is true if the semantics of a command of unknown origin had to be guessed.
 	assumed bool
 	// clues maps each clue to the offset of the first command that gave it.
 	clues map[engine.Clue]int64
@@ -67,7 +68,7 @@ func (a *authorship) stretches() aof.Authors {
 	return a.authors
 }
 
-// underRedisName returns m if the JSON module is loaded under Redis's name, and Valkey's meaning otherwise.
+// underRedisName returns m if the JSON module is loaded under Redis's name for it, and Valkey's semantics otherwise.
 func (a *authorship) underRedisName(m engine.Meaning) engine.Meaning {
 	if a.config.AsRedis(&configs.JSONModule) {
 		return m
@@ -95,8 +96,8 @@ func (a *authorship) Meaning() engine.Meaning {
 	return a.narrowed(a.underRedisName(engine.MeansEither))
 }
 
-// narrowed resolves MeansEither by the clues seen so far. After a write that Redis would not have logged, the remaining
-// commands must come from one of our releases.
+// narrowed resolves MeansEither (the write's author is unknown) by the clues seen so far. After a write that Redis
+// would not have logged, the remaining commands must come from one of our releases.
 func (a *authorship) narrowed(m engine.Meaning) engine.Meaning {
 	if m == engine.MeansEither && a.has(engine.NotRedis) {
 		return engine.MeansValkey
@@ -136,9 +137,9 @@ func (a *authorship) verdict() error {
 	return err
 }
 
-// FlushEndsDictionaries reports whether the flush being replayed also deleted the search dictionaries. It did in Redis,
-// and in release 0.5.0 under Redis's module name. Earlier releases kept the dictionaries, and later ones log what
-// happens to them after the flush.
+// FlushEndsDictionaries reports whether the flush being replayed also deleted the search dictionaries (FT.DICTADD). A
+// flush did so in Redis, and in release 0.5.0 if the search module was loaded under Redis's name for it. Earlier
+// releases kept the dictionaries, and later ones log what happens to them after the flush.
 func (a *authorship) FlushEndsDictionaries() bool {
 	if a.base.kind == byLaterRelease {
 		return false
@@ -149,7 +150,8 @@ func (a *authorship) FlushEndsDictionaries() bool {
 	case s.Author == aof.Summing && a.base.kind == byRelease050:
 		return slices.Contains(a.base.asRedis, configs.SearchModule.Name)
 	case s.Author == aof.Summing && a.base.kind == byValkey && a.authors[0].Author == aof.Summing:
-		return false // Release 0.5.0 wrote the base, and would have listed the module there if it had had Redis's name.
+		// Release 0.5.0 wrote the AOF's base file, which would list the module if it had been loaded under Redis's name.
+		return false
 	case s.Author == aof.Summing:
 		a.guessedFlush = true
 		return asRedis
@@ -167,8 +169,8 @@ func (a *authorship) FlushEndsDictionaries() bool {
 	return false
 }
 
-// reading returns the word for the "#MEANING:" line that makes later loads repeat this load's guess, or "" if nothing
-// was guessed.
+// reading returns the value for the AOF's "#MEANING:" line, which makes later loads replay JSON writes with the
+// semantics that this load guessed. It returns "" if nothing was guessed.
 func (a *authorship) reading() string {
 	switch {
 	case !a.assumed:

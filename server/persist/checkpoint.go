@@ -98,9 +98,9 @@ func (s *Storage) restoreCheckpoint(r *replay) error {
 	return nil
 }
 
-// distrust keeps the data of a damaged AOF from adopting its noted position, so that any server with good data outranks
-// and replaces it. It does nothing and reports false on an asynchronous primary, which serves in any case: without a
-// position, it would send the damage to its replicas in a full sync.
+// distrust keeps a server with a damaged AOF from adopting the replication position noted in it, so that any server
+// with good data outranks it and replaces its data. On a primary outside strict mode it does nothing and reports false:
+// that primary serves in any case, and without a position it would send the damage to its replicas in a full sync.
 func (s *Storage) distrust(noted aof.Position) (distrusted bool) {
 	s.Locked(func() {
 		distrusted = s.strict() || s.isReplica()
@@ -113,7 +113,8 @@ func (s *Storage) distrust(noted aof.Position) (distrusted bool) {
 	return distrusted
 }
 
-// restoreRecord adopts strict mode's part of a noted position: the data id, the last in-sync set and the ancestry.
+// restoreRecord adopts the strict-mode fields of a position noted in the AOF: the id of the data, the last in-sync set,
+// and the ancestry (under which groups' sets the data was written).
 func (s *Storage) restoreRecord(p aof.Position) {
 	h := s.history
 	if p.Data != "" && s.KeepsAll() {

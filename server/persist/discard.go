@@ -37,13 +37,13 @@ type successor struct {
 	peakBytes int
 	// storedBytes estimates the memory that the keys take once they are loaded.
 	storedBytes int
-	// lineage returns an error if the successor may lack a write that strict mode has acknowledged.
+	// lineage returns an error if the new data set may lack a write that strict mode has acknowledged.
 	lineage func() error
-	// origin is the history of a snapshot from another server. It is nil for a replacement that a client has ordered, such
-	// as a restore.
+	// origin describes the replication history of the incoming data, if that is a snapshot from another server. It is nil
+	// for a replacement that a client has ordered, such as a restore.
 	origin *rule.Data
-	// settled is the replication position of the current data when setAside ran. If the data has changed since, what was
-	// set aside does not cover it.
+	// settled is the replication position of the current data when setAside ran, to copy it to disk if needed. If the data
+	// has changed since, that copy lacks the changes.
 	settled repl.Span
 }
 
@@ -88,7 +88,8 @@ func (s *server) mayDiscard(next successor) (permit, error) {
 			return permit{}, err
 		}
 	}
-	// routeOf still avoids the flush if it doubts the snapshot.
+	// This setting waives the evidence that the snapshot will load. routeOf still avoids the flush if it doubts the
+	// snapshot.
 	waived := s.isReplica() && s.config.ReplDisklessLoad == configs.DisklessLoadFlush
 	if next.evidence == noEvidence && !s.hasNothingToLose() && !waived {
 		return permit{}, errUnproven
@@ -99,7 +100,7 @@ func (s *server) mayDiscard(next successor) (permit, error) {
 	return permit{s: s, peakBytes: next.peakBytes}, nil
 }
 
-// judge decides whether the current data must be set aside before next replaces it.
+// judge decides whether the current data must be set aside (copied to disk) before next replaces it.
 func (s *server) judge(next successor) rule.Verdict {
 	if next.origin == nil || !s.setsAside() {
 		return rule.Verdict{}
@@ -144,8 +145,8 @@ const (
 	estimateParts = 32
 )
 
-// accommodates returns an error if the server could not hold a vetted snapshot even without its current data, or could
-// not create the snapshot's functions.
+// accommodates returns an error if the snapshot that a dry run has read would not fit in memory even without the
+// current data, or if its functions could not be created.
 func (l *loader) accommodates(found snapshot.Vetted) error {
 	needed := found.PeakBytes + found.PeakBytes/estimateParts + min(found.PeakBytes, loadBytes)
 	forLibraries := max(found.OpaqueBytes-int(l.engine.Observers.Memory().Dataset), 0)

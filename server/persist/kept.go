@@ -28,15 +28,15 @@ type keptState struct {
 	// replication id changes.
 	damaged bool
 
-	// items is the result of the last ListKept.
+	// items lists the data that has been set aside, as of the last call of ListKept.
 	items []setaside.Item
 	// watching is true once a goroutine lists the items periodically, to notice any that an operator deletes by hand.
 	watching bool
 	last     keptCopy
 
 	failures int64
-	// obstacle is why the data could not be set aside when a full sync was last refused for that reason. refused is the
-	// data's replication position at that time.
+	// obstacle is set when a full sync is refused because the current data cannot be set aside, and says why it cannot.
+	// refused is the data's replication position at that time.
 	obstacle rule.Obstacle
 	refused  repl.Span
 }
@@ -48,17 +48,18 @@ type keptCopy struct {
 	name      string
 }
 
-// relistEvery is how soon INFO shows that an item was deleted by hand.
+// relistEvery is how often the folder of set-aside data is reread, so that INFO notices what an operator deletes by
+// hand.
 const relistEvery = 5 * time.Second
 
-// KeptFolder implements persistence.Kept.
+// KeptFolder returns the folder that holds the set-aside data. It implements persistence.Kept.
 func (s *server) KeptFolder() setaside.Folder {
 	return setaside.Folder{FS: s.fs, Dir: shell.PathInDir(s.config, ".")}
 }
 
-// setsAside reports whether this server sets endangered data aside, according to the set-aside directive. Under auto it
-// does so if it has been in strict mode. An in-sync set record without members also proves that, for data of an earlier
-// release that wrote no marker file.
+// setsAside reports whether this server saves a copy of data that it is about to lose, according to the set-aside
+// directive. Under auto it does so if it has ever been in strict mode. Earlier releases wrote no marker file for that,
+// so an in-sync set without members, which records the end of strict mode in the data, counts as proof too.
 func (s *server) setsAside() bool {
 	if s.config.SetAside != configs.SetAsideAuto {
 		return s.config.SetAside == configs.SetAsideYes
@@ -95,7 +96,7 @@ func (s *Storage) NoteStrict() {
 	}
 }
 
-// ListKept implements persistence.Kept.
+// ListKept rereads the folder of set-aside data, and caches the list for INFO. It implements persistence.Kept.
 func (s *Storage) ListKept() ([]setaside.Item, error) {
 	var folder setaside.Folder
 	s.Hold(func() { folder = s.KeptFolder() })
@@ -110,7 +111,8 @@ func (s *Storage) ListKept() ([]setaside.Item, error) {
 	return items, err
 }
 
-// watchKept refreshes the list of set-aside items periodically, until the server stops.
+// watchKept periodically refreshes the list of data that has been set aside (saved before it was replaced), until the
+// server stops.
 func (s *Storage) watchKept(ctx context.Context) {
 	for {
 		select {
@@ -122,8 +124,8 @@ func (s *Storage) watchKept(ctx context.Context) {
 	}
 }
 
-// keptState returns the set-aside fields of INFO. An obstacle is shown only while the server is a replica and still has
-// the data that it refused to give up.
+// keptState returns the INFO fields about set-aside data. The reason for refusing a full sync (Obstacle) is shown only
+// while the server is a replica and still has the data that it refused to give up.
 func (s *Storage) keptState() engine.SetAsideState {
 	k := &s.kept
 	state := engine.SetAsideState{Items: int64(len(k.items)), Failures: k.failures}
@@ -164,7 +166,8 @@ func fits(room rule.Room, bytes int64, linked bool) error {
 	return nil
 }
 
-// announceKept logs a new set-aside item, and refreshes the list for INFO. It takes the engine lock itself.
+// announceKept logs that data has been set aside on disk under name, and refreshes the list of such data for INFO. It
+// takes the engine lock itself.
 func (s *Storage) announceKept(name string, note setaside.Note) {
 	_, _ = s.ListKept() // SETASIDE LIST shows the error to an operator who asks.
 	s.log.Error().Str("item", setaside.FolderName+"/"+name).Str("reason", string(note.Reason)).
@@ -176,8 +179,9 @@ func (s *Storage) announceKept(name string, note setaside.Note) {
 const keepRemedy = "Free disk space, delete an item of the folder set-aside or raise the limit; set-aside no gives " +
 	"the data up"
 
-// notKept handles a failure to set data aside. It returns nil if the data is to be destroyed anyway, as in Valkey, and
-// otherwise an error that wraps a rule.Obstacle. It takes the engine lock itself.
+// notKept handles a failure to set data aside (to save a copy before it is replaced). It returns nil if the data is to
+// be destroyed anyway, as in Valkey, and otherwise an error that wraps a rule.Obstacle. It takes the engine lock
+// itself.
 func (s *Storage) notKept(cause error) (err error) {
 	obstacle, _ := errors.AsType[rule.Obstacle](cause)
 	if obstacle == "" {

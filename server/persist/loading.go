@@ -95,7 +95,7 @@ type load struct {
 
 	// admit can refuse a file before it is loaded. It may be nil.
 	admit func(vfs.File) error
-	// seen is called for each key while a file is vetted. It may be nil.
+	// seen is called for each key during the dry run that checks a file before it is loaded. It may be nil.
 	seen func(db int, key []byte)
 
 	// merges makes a loaded key replace an existing key of the same name, instead of failing the load.
@@ -106,13 +106,13 @@ type load struct {
 	// fails the load.
 	runs bool
 
-	// record receives a deletion command for each key or hash field that the load drops as expired. A replica or an AOF
-	// that kept such a key would apply a later write to it, and let that write expire. record is nil if nothing else has a
-	// copy of the data.
+	// record receives a deletion command for each key or hash field that the load drops as expired. Without that command,
+	// a replica or an AOF would keep the key, apply a later write to it, and then lose that write to the old deadline.
+	// record is nil if nothing else has a copy of the data.
 	record func(db int, argv [][]byte)
 }
 
-// alreadyLocked is the load.locked function for a load that a command runs, and so already holds the engine lock. A
+// alreadyLocked is the load.locked function for a load that is run by a command, which holds the engine lock already. A
 // cluster node yields after each step, or the other nodes would take its silence on the bus for a failure.
 func (s *server) alreadyLocked(f func()) {
 	f()
@@ -360,8 +360,8 @@ func (l *loader) replaceRest(loaded snapshot.Loaded) error {
 	return nil
 }
 
-// replaceByFile replaces the data by the named file, if the discard gate allows that. The caller holds the engine lock.
-// how.begin is called just before the databases are emptied.
+// replaceByFile replaces the data with that of the named file, if mayDiscard allows the current data to be destroyed.
+// The caller holds the engine lock. how.begin is called just before the databases are emptied.
 func (l *loader) replaceByFile(name string, next successor, how load) (snapshot.Loaded, bool, error) {
 	var consent permit
 	how.admit = func(f vfs.File) (err error) {

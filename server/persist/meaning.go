@@ -13,10 +13,10 @@ import (
 // A built-in module's commands behave as in Redis or as in Valkey, depending on the module's name in loadmodule. These
 // aux fields of a snapshot record which behaviour its writer had.
 const (
-	// auxAsRedis lists the modules that had Redis's name. Releases up to 0.4.0 do not write it.
+	// auxAsRedis lists the built-in modules that were loaded under Redis's name. Releases up to 0.4.0 do not write it.
 	auxAsRedis = "modules-as-redis"
-	// auxAsValkey lists the modules that had Valkey's name. It is written, even if empty, whenever any module is loaded.
-	// Releases up to 0.5.0 do not write it.
+	// auxAsValkey lists the built-in modules that were loaded under Valkey's name. It is written, even if empty, whenever
+	// any module is loaded. Releases up to 0.5.0 do not write it.
 	auxAsValkey = "modules-as-valkey"
 	// auxRedisStream is "1" if the writer is a replica that relays the replication stream of a Redis, or will resume it.
 	auxRedisStream = "repl-from-redis"
@@ -48,15 +48,16 @@ type writerKind uint8
 const (
 	byNobody       writerKind = iota // There is no snapshot header, as in an AOF without a preamble.
 	byRedis                          // The writer is any version of Redis.
-	byValkey                         // The writer is Valkey, or a release of ours with no mark, like all before 0.5.0.
-	byRelease050                     // Release 0.5.0 leaves a mark if a module has Redis's name or there is a backlog.
-	byLaterRelease                   // Later releases leave a mark if any module is loaded.
+	byValkey                         // Valkey, or a release of ours that looks like it, as all before 0.5.0 do.
+	byRelease050                     // Release 0.5.0, recognizable if a module has Redis's name or there is a backlog.
+	byLaterRelease                   // A later release, recognizable if any module is loaded.
 )
 
 // writer is the server that wrote a snapshot.
 type writer struct {
 	kind writerKind
-	// asRedis and asValkey list the writer's modules that had Redis's name and Valkey's name, as far as it recorded them.
+	// asRedis and asValkey list the built-in modules that the writer had loaded under Redis's name and under Valkey's, as
+	// far as the snapshot records them.
 	asRedis, asValkey []string
 	// redisHistory is the snapshot's replication id if the stream comes from a Redis, and otherwise "".
 	redisHistory string
@@ -108,8 +109,8 @@ func (l *loader) noteWriter(loaded snapshot.Loaded) {
 	}
 }
 
-// checkStream is called after the AOF has loaded. It clears engine.FromRedis if the AOF ends in another replication
-// history than its base. A primary that is a Redis is recognized again in the handshake.
+// checkStream is called after the AOF has loaded. It clears engine.FromRedis if the AOF ends under another replication
+// id than its base snapshot has. If the primary is in fact a Redis, the replication handshake finds that out again.
 func (l *loader) checkStream() {
 	if l.history.ID() != l.writer.redisHistory {
 		l.engine.FromRedis = false

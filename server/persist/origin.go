@@ -8,8 +8,9 @@ import (
 	rule "valkey/server/setaside/core"
 )
 
-// origin describes the current data for rule.Judge, which compares it with its successor next. Damage counts unless
-// next was derived from the damaged data. Data from damaged files is never Empty, even if none of it could be loaded.
+// origin describes the current data for rule.Judge, which decides whether replacing it with next could lose
+// acknowledged writes. Data from damaged files counts as Damaged unless next was derived from it, and is then never
+// Empty, even if none of it could be loaded.
 func (s *server) origin(next rule.Data) rule.Data {
 	h := s.history
 	own := rule.Data{
@@ -21,8 +22,9 @@ func (s *server) origin(next rule.Data) rule.Data {
 	return own
 }
 
-// origin describes the primary's snapshot for rule.Judge. Parse errors are ignored: an unreadable field stays zero, and
-// so cannot prove that the snapshot has our writes.
+// origin describes the primary's snapshot for rule.Judge, which decides whether a full sync could lose acknowledged
+// writes. Parse errors are ignored: an unreadable field stays zero, and so cannot prove that the snapshot has our
+// writes.
 func (c *Copy) origin() *rule.Data {
 	histories := append(repl.ParseSpans(c.Head.Earlier), c.Place)
 	if c.Head.SecondOffset > 0 {
@@ -52,8 +54,8 @@ func (s *Storage) noteOrigin(r *replay) {
 	}
 }
 
-// describePosition formats a position for the note of a set-aside item. The id is quoted and truncated, since it may
-// come from another server.
+// describePosition formats a replication position for the description of data that is saved to disk (SETASIDE) rather
+// than destroyed. The id is quoted and truncated, since it may come from another server.
 func describePosition(at repl.Span, set syncset.Number) string {
 	text := fmt.Sprintf("offset %d of history %.40q", at.End, at.ID)
 	if !set.IsZero() {

@@ -44,7 +44,8 @@ func (s *Storage) Recover(point aof.Point, dump string) (got Recovered, err erro
 		}
 		got = s.count()
 		o := s.recoveredOptions(dump)
-		// Otherwise the dump must look like an early release's, so that the server that loads it logs upgrade advice.
+		// If a release before 0.5.0 may have written the AOF last, omit these fields. The dump then looks like that
+		// release's, and the server that loads it logs upgrade advice.
 		if !r.authorship.endsEarly() {
 			base := r.authorship.base
 			base.kind = byLaterRelease

@@ -56,8 +56,8 @@ type Copy struct {
 type Libraries interface {
 	// LoadsBeside reports whether every module supports loading a snapshot beside the old data.
 	LoadsBeside() bool
-	// MisledByUpload names a module that would lose track of its values if an upload were loaded beside the data, or
-	// returns "".
+	// MisledByUpload names a module that would lose track of its values if an RDB file uploaded with LOADRDB were loaded
+	// while the old data still exists, or returns "".
 	MisledByUpload() string
 }
 
@@ -138,8 +138,9 @@ func (r *replacement) runByFile() error {
 	return err
 }
 
-// admit vets the received file, sets the old data aside if necessary, and gets a permit from the discard gate. The
-// server counts as loading from here on, so that it is not promoted with its old data while it has newer data on disk.
+// admit checks the received file, saves the old data separately if it must be kept, and asks mayDiscard for permission
+// to drop it. The server counts as loading from here on, so that it is not promoted with its old data while it has
+// newer data on disk.
 func (r *replacement) admit(f vfs.File) (err error) {
 	s := r.s
 	r.Loading() // This keeps the replication link alive while the file is vetted.
@@ -169,8 +170,8 @@ func (r *replacement) admit(f vfs.File) (err error) {
 	return err
 }
 
-// beginLoading enters or updates the loading state. Clients may read the old data while the snapshot is only being
-// vetted, and also while it loads beside the same data.
+// beginLoading enters or updates the loading state. Clients may read the old data until the snapshot's header is
+// accepted. They may go on reading it if the snapshot loads into separate databases and Copy.SameData is set.
 func (r *replacement) beginLoading() {
 	s := r.s
 	r.endLoading()
@@ -211,8 +212,8 @@ type replacement struct {
 	loads bool
 	// file is the path of the received snapshot. It is empty for a diskless load.
 	file string
-	// saves is saving.saves from just before file was renamed into place. If that count has grown, a save may have
-	// overwritten the file.
+	// saves is the value of the counter saving.saves just before the received file was renamed into place. If the counter
+	// has grown since, a save may have overwritten the file.
 	saves int64
 	s     *Storage
 	// aside is the second set of databases, if the snapshot is loaded beside the old data.

@@ -35,31 +35,35 @@ type replay struct {
 	window     []engine.Prepared
 	authorship *authorship
 
-	// notes are the position notes of the current batch that the replay has not reached yet.
+	// notes are the replication positions recorded in the current batch of the AOF that the replay has not reached yet.
 	notes []aof.Note
-	// checkpoint is the last position note in the part that was read last.
+	// checkpoint is the last replication position recorded in the AOF file that was read last.
 	checkpoint checkpoint
 
-	// damaged is true if a part has failed its checksums or lost whole writes, or the base does not have its noted size.
+	// damaged is true if a file of the AOF has failed its checksums or lost whole writes, or if the base file's size
+	// differs from the size that the AOF records for it.
 	damaged bool
 	// torn is true if an incomplete end has been cut off the last part.
 	torn bool
-	// kept is true once the whole AOF has been set aside, before anything was cut off.
+	// kept is true once a copy of the whole AOF has been set aside on disk, which precedes any truncation.
 	kept bool
 	// earlier lists the former replication histories that the base includes.
 	earlier []repl.Span
-	// notedBase is the size that the base should have, according to the part that was read last, or 0 if it does not say.
+	// notedBase is the size that the base file should have according to the AOF file that was read last, or 0 if that file
+	// does not say.
 	notedBase int64
 }
 
-// checkpoint ties a byte offset in an AOF part to a replication position, as a position note in the part records it.
+// checkpoint ties a byte offset in one file of the AOF to a replication ID and offset, as recorded by an annotation in
+// that file ([aof.Note]).
 type checkpoint struct {
-	// Position is the noted position. Its ID is empty if the part has no valid note.
+	// Position is the replication position that the AOF file records. Its ID is empty if the file has no valid one.
 	aof.Position
 	part aof.Part
-	// at and end are byte offsets in the part: at is just after the note, and end is after the last whole command or note.
+	// at and end are byte offsets in the AOF file: at is just after the annotation with the position, and end is after the
+	// last whole command or such annotation.
 	at, end int64
-	// db is the database that the AOF has selected at the note.
+	// db is the database that the AOF has selected at the byte offset at.
 	db int
 }
 
@@ -69,7 +73,8 @@ const (
 	replayCommands = 512
 	// replayBatches is how many batches are read ahead of their execution.
 	replayBatches = 2
-	// tailMax is how many bytes may follow the last position note if replication is still to resume without a full sync.
+	// tailMax is how many bytes may follow the AOF's last recorded replication position if replication is still to resume
+	// without a full sync.
 	tailMax = 1 << 20
 )
 
@@ -110,7 +115,7 @@ func (s *Storage) loadLog(ctx context.Context) (found bool, err error) {
 	s.Locked(func() {
 		s.feedLog(true)
 		s.markLog()
-		a.log.Note() // Write a full position note at once, which vouches for everything just loaded.
+		a.log.Note() // Record the replication position in the AOF at once, so that it applies to everything just loaded.
 	})
 	if !s.config.AofDisableAutoGc {
 		if err := a.log.RemoveHistory(); err != nil {
@@ -213,7 +218,7 @@ func (r *replay) all() (found bool, err error) {
 	return true, r.authorship.verdict()
 }
 
-// part loads one part. Only the last may be torn.
+// part loads one file of the AOF. Only the last file may end in an incomplete write.
 func (r *replay) part(p aof.Sized, last bool) error {
 	s := r.s
 	f, err := s.fs.Open(s.appending.log.Path(p.Part))
@@ -225,7 +230,7 @@ func (r *replay) part(p aof.Sized, last bool) error {
 	return r.content(f, p, last)
 }
 
-// content loads one part from the open file f. Only the last part may be torn.
+// content loads the AOF file p, which is open as f. Only the last file may end in an incomplete write.
 func (r *replay) content(f vfs.File, p aof.Sized, last bool) error {
 	s, before := r.s, r.checkpoint
 	r.checkpoint = checkpoint{part: p.Part}
@@ -247,7 +252,8 @@ func (r *replay) content(f vfs.File, p aof.Sized, last bool) error {
 			Msg("The AOF fails its checksum, so it is damaged or was edited. It is loaded as it is; BGREWRITEAOF accepts that")
 	}
 	if valid == 0 && before.Set != "" && before.at == before.end {
-		r.checkpoint = before // A rewrite had just created this part, so the note that ends the previous part still holds.
+		// A rewrite had just created this file, so the position recorded at the end of the previous file still holds.
+		r.checkpoint = before
 	}
 	bad, isBad := errors.AsType[*aof.FormatError](err)
 	switch {
@@ -316,12 +322,12 @@ type decoded struct {
 	err   error
 }
 
-// commands executes a part's commands, starting at offset. valid is the end of the last whole command or transaction,
-// to which a torn part can be cut back.
+// commands executes the commands in the AOF file p, starting at offset. valid is the end of the last whole command or
+// transaction, to which the file can be cut back if its end is incomplete.
 func (r *replay) commands(p aof.Sized, in *aof.PartReader, offset int64) (valid int64, err error) {
 	full, free := make(chan decoded, replayBatches), make(chan *aof.Batch, replayBatches+2)
 	quit := make(chan struct{})
-	// The goroutine ends with the part or when quit is closed, and the deferred function waits for it.
+	// The goroutine ends at the end of this AOF file or when quit is closed, and the deferred function waits for it.
 	go decode(in, full, free, quit)
 	defer func() {
 		close(quit)
@@ -348,7 +354,8 @@ func (r *replay) commands(p aof.Sized, in *aof.PartReader, offset int64) (valid 
 			cmds := d.batch.Commands[at:min(at+replayCommands, len(d.batch.Commands))]
 			var n int
 			r.locked(func() {
-				// Announce this first, since the last of the commands may yield the engine.
+				// Announce the progress before running the commands, since the last of them may be a slow script that is still
+				// running afterwards.
 				r.s.announce(observe.CommandsProgress, nil)
 				if n, err = r.run(cmds, at, &valid, &beforeMulti); err == nil {
 					r.s.loader.bytes = r.before + valid
@@ -362,7 +369,7 @@ func (r *replay) commands(p aof.Sized, in *aof.PartReader, offset int64) (valid 
 			}
 			at += n
 		}
-		// Take the lock anew, since the last command may have yielded the engine.
+		// Take the lock anew: the last command may be a slow script that is still running, and locked waits for it.
 		r.locked(func() { r.pass(len(d.batch.Commands), &valid) })
 		if d.err == nil {
 			free <- d.batch
@@ -402,8 +409,9 @@ func decode(in *aof.PartReader, full chan<- decoded, free <-chan *aof.Batch, qui
 	}
 }
 
-// pass advances the checkpoint, and valid, over the position notes that precede the command at index in the batch. It
-// ignores notes inside a transaction, since this server writes none there.
+// pass consumes the replication positions that the AOF records before command number index of the batch, and advances
+// r.checkpoint and *valid to the last of them. It ignores those inside a transaction, since this server writes none
+// there.
 func (r *replay) pass(index int, valid *int64) {
 	for len(r.notes) > 0 && r.notes[0].Before <= index {
 		n := r.notes[0]
@@ -417,12 +425,12 @@ func (r *replay) pass(index int, valid *int64) {
 	}
 }
 
-// run executes cmds, and stops early after a command that yields the engine. first is the index of cmds[0] in its
-// batch. n is how many commands have run, not counting one that failed. The engine lock is held.
+// run executes cmds. It stops early after a slow script that is still running when Replay returns. first is the index
+// of cmds[0] in its batch. n is how many commands have run, not counting one that failed. The engine lock is held.
 func (r *replay) run(cmds []aof.Command, first int, valid, beforeMulti *int64) (n int, err error) {
 	e := r.s.engine
 	select {
-	case <-r.quit: // A shutdown may be what ended the wait for a command that had yielded, so check before running more.
+	case <-r.quit: // A shutdown may have ended the wait for a slow script, so check before running more.
 		return 0, context.Canceled
 	default:
 	}
@@ -452,7 +460,8 @@ func (r *replay) run(cmds []aof.Command, first int, valid, beforeMulti *int64) (
 	return len(cmds), nil
 }
 
-// truncated cuts a torn part back to valid bytes. It fails unless aof-load-truncated is on and the part is the last.
+// truncated cuts an AOF file that ends in an incomplete write back to its first valid bytes. It fails unless
+// aof-load-truncated is on and the file is the last one.
 func (r *replay) truncated(p aof.Sized, valid int64, last bool) error {
 	s := r.s
 	log := s.log.With().Str("file", p.Name).Int64("offset", valid).Logger()

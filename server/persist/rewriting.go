@@ -23,7 +23,8 @@ type rewriteRequest struct {
 	ended error
 }
 
-// startRewrite hands a rewrite to KeepLog.
+// startRewrite requests an AOF rewrite from the goroutine that runs KeepLog. first is true if the rewrite turns the AOF
+// on.
 func (s *Storage) startRewrite(first bool) {
 	a := &s.appending
 	a.request = rewriteRequest{format: s.baseFormat(), starts: first}
@@ -117,7 +118,7 @@ func (s *Storage) tryRewrite(ctx context.Context, request rewriteRequest) (r sna
 	return r, s.finishRewrite(w, request, err)
 }
 
-// finishRewrite replaces the AOF's old parts by the new ones. It aborts w instead if err is not nil or the rewrite was
+// finishRewrite replaces the AOF's old files by the new ones. It aborts w instead if err is not nil or the rewrite was
 // cancelled.
 func (s *Storage) finishRewrite(w *aof.Rewrite, request rewriteRequest, err error) error {
 	keep, keepReplaced := false, false
@@ -166,9 +167,10 @@ func (s *Storage) cutForLog(ctx context.Context, w *aof.Rewrite, request rewrite
 	return nil
 }
 
-// adoptWithLog turns the stopped AOF on again with file, a snapshot from a full sync, as its base, which saves a
-// rewrite. take makes the snapshot the server's data, and the AOF starts in the same hold of the engine lock. take is
-// called exactly once even if the AOF fails, and its error is returned. If quit is closed, the AOF is left alone.
+// adoptWithLog restarts the stopped AOF with file, a snapshot from a full sync, as its base, which avoids a rewrite.
+// The callback take makes the snapshot the server's data, and the AOF starts before the engine lock is released again.
+// take is called exactly once even if the AOF fails, and its error is returned. If quit is closed, the AOF is left
+// alone.
 func (s *Storage) adoptWithLog(file string, quit <-chan struct{}, take func() error) (err error) {
 	a := &s.appending
 	a.files.Lock() // Stopping the AOF has aborted any rewrite that holds this lock, so the wait is short.

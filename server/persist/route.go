@@ -14,13 +14,13 @@ import (
 type route int
 
 const (
-	byFile  route = iota // Store it on disk and vet it, then drop the old data and load it.
-	beside               // Load it from the socket into a second set of databases, then swap.
-	inPlace              // Drop the old data, then load it from the socket.
+	byFile  route = iota // Store the snapshot on disk and check it, then drop the old data and load it.
+	beside               // Load the snapshot from the socket into a second set of databases, then swap.
+	inPlace              // Drop the old data, then load the snapshot from the socket.
 )
 
-// routeOf picks the route that repl-diskless-load asks for, unless that would drop data for a snapshot that may not
-// load.
+// routeOf picks how a full sync loads its snapshot: as repl-diskless-load asks, unless that would drop the current data
+// for a snapshot that may fail to load.
 func (s *Storage) routeOf(c *Copy) route {
 	switch s.config.ReplDisklessLoad {
 	case configs.DisklessLoadDisabled:
@@ -55,8 +55,8 @@ func (s *server) doubts(h snapshot.Head) bool {
 		!s.canGrow(h.UsedBytes-int(s.engine.Memory.Used()))
 }
 
-// needsAux returns the aux fields that say which databases and built-in modules a snapshot needs, for a replica's
-// doubts check. A server without a backlog has no replicas, and omits them.
+// needsAux returns the aux fields that say which databases and built-in modules a snapshot needs, so that a replica can
+// tell whether the load may fail (see doubts). A server without a backlog has no replicas, and omits the fields.
 func (s *server) needsAux() (aux []snapshot.Aux) {
 	if !s.history.Active() {
 		return nil

@@ -77,7 +77,7 @@ func (v *salvage) part(p aof.Extent, mayHaveSnapshot bool) error {
 }
 
 // commands executes the readable commands in content. It runs transactions without their MULTI and EXEC, since damage
-// may have destroyed either. Only a transaction that is unfinished at the end of the part is left out.
+// may have destroyed either. Only a transaction that is unfinished at the end of content is left out.
 func (v *salvage) commands(content []byte, offset int64) {
 	var queued []aof.Salvaged
 	inMulti := false

@@ -13,8 +13,8 @@ import (
 	"valkey/store"
 )
 
-// server holds the parts of the server that Storage, Jobs and loader share. Except for kept, its fields do not change
-// once loading has begun.
+// server holds the parts of the server that Storage, Jobs and loader share. Once loading has begun, only the field kept
+// changes.
 type server struct {
 	config  *configs.Config
 	engine  *engine.Engine
@@ -26,7 +26,7 @@ type server struct {
 	version string
 	wake    func()
 
-	// kept is the state of the set-aside data. The engine lock guards it.
+	// kept tracks the data that was saved to the set-aside folder instead of being destroyed. The engine lock guards it.
 	kept keptState
 
 	// recovers is true in a server that only turns an AOF into a dump. No operator has chosen its modules' names, so the

@@ -15,22 +15,23 @@ import (
 	"valkey/store/rdb"
 )
 
-// tailBytesMax is the longest end of the replication stream that is set aside instead of the whole data. It is limited
-// because it is copied under the engine lock.
+// tailBytesMax is the most bytes from the end of the replication stream that are saved before a full sync in place of
+// the whole data set. The limit exists because they are copied under the engine lock.
 const tailBytesMax = 64 << 20
 
 // loss describes the writes that a full sync is about to destroy.
 type loss struct {
 	rule.Verdict
 	at repl.Span
-	// tail holds the last commands of the stream, if they are all that the snapshot lacks. It is nil if all data has to be
-	// kept.
+	// tail holds the last commands of the replication stream, if they are all that the incoming snapshot lacks. It is nil
+	// if the whole data set has to be saved.
 	tail []byte
 	note setaside.Note
 }
 
-// assess works out what the full sync would destroy. Nothing needs keeping if the part of the stream that the snapshot
-// lacks has no write, or if the latest set-aside item already holds it. The engine lock is held.
+// assess works out what the full sync would destroy. Nothing needs saving if the part of the replication stream that
+// the snapshot lacks has no write, or if the most recent safety copy (set-aside item) already holds that part. The
+// engine lock is held.
 func (r *replacement) assess() loss {
 	s, h := r.s, r.s.history
 	l := loss{Verdict: s.judge(r.next), at: s.standing()}
@@ -65,9 +66,9 @@ func hasWrite(commands []byte) bool {
 	return false
 }
 
-// foresee runs before the snapshot is received. It refuses the full sync if the old data certainly cannot be set aside,
-// which spares the transfer. It also records in r.logged whether the AOF has all the data, before the load stops the
-// AOF.
+// foresee runs before a full sync's snapshot is received. It refuses the sync if the old data must be saved first and
+// certainly cannot be, which avoids a useless transfer. It also records in r.logged whether the AOF has all the data,
+// before the load stops the AOF.
 func (r *replacement) foresee() error {
 	s := r.s
 	keeps, insists := false, false
@@ -86,8 +87,8 @@ func (r *replacement) foresee() error {
 	return nil
 }
 
-// setAside is the last step before the discard gate. It durably saves any writes that the snapshot may lack, or returns
-// why the old data has to stay. It takes the engine lock itself.
+// setAside is the last step before a full sync asks to destroy the old data (see mayDiscard). It durably saves any
+// writes that the incoming snapshot may lack, or returns why the old data has to stay. It takes the engine lock itself.
 func (r *replacement) setAside() error {
 	s := r.s
 	s.adding.Lock()
@@ -113,8 +114,8 @@ func (r *replacement) setAside() error {
 	return nil
 }
 
-// keep creates a set-aside item in the cheapest form that holds the loss and fits: the tail of the stream, hard links
-// to the AOF, or a new dump.
+// keep saves the writes that the full sync would destroy, as a set-aside item (a safety copy on disk). It uses the
+// cheapest form that holds them and fits: the tail of the replication stream, hard links to the AOF, or a new dump.
 func (r *replacement) keep(l loss) (err error) {
 	s := r.s
 	folder, room := s.room()
@@ -167,8 +168,8 @@ func (r *replacement) reserve(room *rule.Room) {
 	}
 }
 
-// linksLog sets the AOF aside by hard links, and reports whether it succeeded. If the full sync then fails, the last
-// part may keep growing under both names. That is harmless, since the data was not destroyed.
+// linksLog preserves the AOF by making hard links to its files, and reports whether it succeeded. If the full sync then
+// fails, the last file may keep growing under both names. That is harmless, since the data was not destroyed.
 func (r *replacement) linksLog(room rule.Room, add func(fill func(folder string) error) error) bool {
 	s := r.s
 	rewriting := false
@@ -233,9 +234,9 @@ func (f *limitedFile) Write(p []byte) (int, error) {
 	return f.File.Write(p)
 }
 
-// keepDiscarded appends the end of the stream that the snapshot is known to lack to discarded.aof, if
-// replica-keep-discarded-bytes asks for that. Whatever must be set aside already has been, so a failure here does not
-// stop the full sync.
+// keepDiscarded appends to discarded.aof the last commands of the replication stream, which the incoming snapshot is
+// known to lack, if replica-keep-discarded-bytes asks for that. Writes that must not be lost have been saved already,
+// so a failure here does not stop the full sync.
 func (r *replacement) keepDiscarded() {
 	s, n := r.s, r.Discards
 	var folder setaside.Folder

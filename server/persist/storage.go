@@ -36,9 +36,11 @@ type Storage struct {
 	schedule  core.Schedule
 	saving    saving
 	appending appending
-	// adding is held while a full sync sets data aside, so that items are added one at a time.
+	// adding serializes setAside, which saves to disk the writes that a full sync would discard, so that only one such
+	// copy is added at a time.
 	adding sync.Mutex
-	// crowded is true if the last full sync ran out of memory beside the old data, so the next one goes through a file.
+	// crowded is true if the last full sync ran out of memory while it loaded alongside the old data, so the next one goes
+	// through a file.
 	crowded bool
 }
 
@@ -105,8 +107,8 @@ func (s *Storage) Unlock() {
 	s.wake() // The loop's tick finishes the batch, and sends any output to clients.
 }
 
-// Release only marks the replication position in the AOF and releases the engine lock. It replaces Unlock for a caller
-// that has ended the batch itself, and will call Commit.
+// Release records the replication position in the AOF and releases the engine lock, and does nothing else. It replaces
+// Unlock for a caller that has ended the batch of commands itself, and will call Commit.
 func (s *Storage) Release() {
 	s.markLog()
 	s.engine.Unlock()

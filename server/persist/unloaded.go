@@ -14,15 +14,16 @@ import (
 	"valkey/server/snapshot"
 )
 
-// This file sets aside files, or ends of files, that a start does not load and that would then be destroyed. Their
-// writes never reach memory, so the discard gate cannot protect them.
+// This file preserves the files, or ends of files, that are not loaded at startup and would then be destroyed. Their
+// writes never reach memory, so the check that guards the data in memory against loss (the discard gate) cannot protect
+// them.
 
 // cutExaminedMax limits how much of an AOF part's end is examined before it is cut off. A longer end cannot be just the
 // remains of one unfinished batch.
 const cutExaminedMax = 64 << 20
 
-// beforeCut is called before a start truncates part p to at bytes. It sets the whole AOF aside if the removed end may
-// hold acknowledged writes. torn means that the file ended in the middle of a command or transaction.
+// beforeCut is called before startup truncates the AOF part p to at bytes. It preserves a copy of the whole AOF if the
+// removed end may hold acknowledged writes. torn means that the file ended in the middle of a command or transaction.
 func (r *replay) beforeCut(p aof.Part, at int64, torn bool) error {
 	s := r.s
 	applies := false
@@ -43,7 +44,8 @@ func (r *replay) beforeCut(p aof.Part, at int64, torn bool) error {
 	})
 }
 
-// losesWrites reports whether a start in strict mode is about to cut whole writes off a part that only looks torn.
+// losesWrites reports whether startup in strict mode is about to truncate complete writes from an AOF part that is
+// damaged, but looks as if it merely ended in a torn write.
 func (r *replay) losesWrites(p aof.Part, at int64) bool {
 	strict := false
 	if !r.s.loader.serving && !r.s.recovers {
@@ -52,8 +54,9 @@ func (r *replay) losesWrites(p aof.Part, at int64) bool {
 	return strict && r.s.hidesWrites(p, at, true)
 }
 
-// cutShort marks the AOF as damaged, in memory and on disk, after whole writes were cut off part p. Otherwise its
-// remaining position notes would understate what the server had, yet show it as having lost nothing.
+// cutShort marks the AOF as damaged, in memory and on disk, after complete writes were truncated from part p. Otherwise
+// the replication positions noted in the rest of it would understate what the server had, yet show it as having lost
+// nothing.
 func (r *replay) cutShort(p aof.Part) error {
 	r.damaged, r.checkpoint.Position = true, aof.Position{}
 	r.s.log.Warn().Str("file", p.Name).Msg("Whole writes followed the end that was cut off, so the AOF is damaged")
@@ -124,8 +127,9 @@ func (s *Storage) dumpWithData(name string) int64 {
 	return info.Size()
 }
 
-// keepUnloaded creates a set-aside item whose files fill provides. bytes is their total size, of which copied bytes
-// take new disk space and the rest are hard links. After an error the caller must leave the original files as they are.
+// keepUnloaded preserves data files that were not loaded, as a [setaside.Item] whose folder fill populates. bytes is
+// the files' total size, and copied is how much of it takes new disk space; the rest is hard links. After an error the
+// caller must leave the original files as they are.
 func (s *Storage) keepUnloaded(form setaside.Form, bytes, copied int64, fill func(folder string) error) error {
 	note := setaside.Note{Time: time.Now(), Reason: rule.Unloaded, Form: form, Position: "unknown", Successor: "none"}
 	folder, room := s.room()

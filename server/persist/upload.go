@@ -62,7 +62,7 @@ type Uploads struct {
 	current *upload
 	// resident lists the uploads whose keys are in memory. An upload stays here briefly after it has ended.
 	resident []*upload
-	// history is the replication id that the latest restore began.
+	// history is the replication id that the server took at the latest restore.
 	history string
 }
 
@@ -104,8 +104,8 @@ func (u *Uploads) Open(s *Storage, dropReplicas func()) {
 	})
 }
 
-// refuseWrite refuses write commands while an upload holds writes. Unlike CLIENT PAUSE it lets PUBLISH pass: otherwise
-// the sentinels' commands would queue behind their hello messages, and they would find the server down.
+// refuseWrite refuses write commands while a LOADRDB upload blocks writes. Unlike CLIENT PAUSE it lets PUBLISH pass:
+// otherwise a sentinel's commands would queue behind its hello message, and it would find the server down.
 func refuseWrite(c *engine.Call) engine.Verdict {
 	if c.Flags().Has(command.Write) {
 		return engine.Refuse(engine.ErrRestoring)
@@ -249,8 +249,8 @@ func (u *Uploads) ownsSlots(up *upload) bool {
 	return true
 }
 
-// admit takes a committed upload through the change gate, the slot check and the discard gate. If one of them refuses,
-// it ends the upload.
+// admit checks that a committed upload may replace the data: the server must allow such a change now, own the keys'
+// slots in a cluster, and be free to destroy its current data (see mayDiscard). Otherwise it ends the upload.
 func (u *Uploads) admit(up *upload, next successor) (consent permit, admitted bool) {
 	u.check()
 	if !u.s.engine.Changes.Allows(change.Replacement) {
@@ -413,7 +413,7 @@ func (u *Uploads) run(_ context.Context, up *upload, size int64) {
 		up.aside = nil
 		u.resident = slices.DeleteFunc(u.resident, func(o *upload) bool { return o == up })
 	})
-	// This replaces the per-key announcements: observers hear of the keys only if they become the data.
+	// This replaces the callback that announces each key: observers hear of the keys only if the upload is committed.
 	o.Stored = u.slotNoter(up)
 	o.Progress = func(_, keys, expired int64) {
 		up.status.Keys, up.status.Expired = keys, expired
@@ -447,7 +447,7 @@ func (u *Uploads) run(_ context.Context, up *upload, size int64) {
 	}
 }
 
-// exchange swaps the uploaded keys in aside with the live databases.
+// exchange swaps the live databases with aside, the second set of databases into which the upload was loaded.
 func (u *Uploads) exchange(consent permit, aside *store.Aside) {
 	s := u.s
 	s.engine.States.Set(state.Restoring, false)
@@ -504,7 +504,9 @@ func (u *Uploads) leaveHistory() {
 	s, e := u.s, u.s.engine
 	if e.Effects.AOF() != nil {
 		last := s.position()
-		last.Data = "" // The AOF misses all later writes, so its last note must lack strict mode's data id.
+		// The AOF will miss all later writes, so the last position recorded in it must not carry the data id, by which strict
+		// mode would take it for complete.
+		last.Data = ""
 		s.appending.log.Mark(last)
 	}
 	s.stopLog()
@@ -522,17 +524,19 @@ func (u *Uploads) leaveHistory() {
 
 // persistAnew is called after a restore has replaced the data. It restarts the AOF and schedules a save.
 func (u *Uploads) persistAnew() {
-	u.s.engine.FromRedis, u.s.engine.BareFlushes = false, false // No replication stream from the file's writer follows it.
+	// These quirks describe the file's writer, which sends no replication stream after an upload.
+	u.s.engine.FromRedis, u.s.engine.BareFlushes = false, false
 	s := u.s
 	s.Jobs.bornEmpty, s.Jobs.unplaced = false, 0
 	s.RestartLog()
-	// Replace the old dump soon: after a restart from it, replicas would not recognize it as older data of their history.
+	// Replace the old RDB file soon: if the server restarted from it, replicas could not tell that its data is older than
+	// theirs.
 	if len(s.config.Save) > 0 {
 		_, _ = s.BackgroundSave(engine.SaveSchedule, false) // A failure is logged, and the save points try again.
 	}
 }
 
-// partReader is an io.Reader over an upload's chunks. It blocks until the next chunk arrives.
+// partReader is an io.Reader over the chunks of a LOADRDB upload. It blocks until the next chunk arrives.
 type partReader struct {
 	up   *upload
 	rest []byte

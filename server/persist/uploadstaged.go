@@ -134,9 +134,9 @@ func (l *stagedLoad) end(loaded snapshot.Loaded, err error) {
 	l.u.complete(l.up, loaded, libraries)
 }
 
-// fail abandons the load and leaves the server empty. In strict mode the server also loses its position, so that a
-// replica takes over with the former data. Otherwise the replicas sync from the empty server, and the fleet can take
-// the next restore at once.
+// fail abandons the load and leaves the server empty. In strict mode the server also loses its replication position, so
+// that a replica takes over with the former data. Otherwise the replicas sync from the empty server, and the fleet can
+// take the next restore at once.
 func (l *stagedLoad) fail(why error) {
 	s := l.u.s
 	l.running = false

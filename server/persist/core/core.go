@@ -7,10 +7,10 @@ import (
 	"valkey/internal/clock"
 )
 
-// TickMs is the interval at which the shell sends SaveTick and LogTick.
+// TickMs is the interval at which the caller sends the events SaveTick and LogTick.
 const TickMs = 100
 
-// World is the server's state and configuration, which the shell passes to each Step.
+// World is the server's state and configuration, which the caller passes to each Step.
 type World struct {
 	// Changes counts the changes to the data that are not yet saved.
 	Changes int64
@@ -55,7 +55,7 @@ func New(now clock.Reading) (s Schedule) {
 	return s
 }
 
-// Step handles one event and returns the actions for the shell to carry out. A tick at which nothing is due allocates
+// Step handles one event and returns the actions for the caller to carry out. A tick at which nothing is due allocates
 // nothing.
 func (s *Schedule) Step(ev Event, w World, now clock.Reading) []Action {
 	s.w = w

@@ -9,11 +9,12 @@ type (
 	Loaded struct{}
 	// SaveTick is the periodic check for a save that is due.
 	SaveTick struct{}
-	// SaveAsked is a BGSAVE command. Step returns an Answer, or a Save whose SaveTried is then answered.
+	// SaveAsked is a BGSAVE command. Step returns an Answer, or else a Save action, in which case the Answer comes with
+	// the SaveTried event that follows.
 	SaveAsked struct{ Schedule, InExec bool }
 	// CancelAsked is a BGSAVE CANCEL command. Step returns an Answer.
 	CancelAsked struct{}
-	// SaveTried reports whether the shell could start a background save. Step returns an Answer.
+	// SaveTried reports whether the Save action could start a background save. Step returns an Answer.
 	SaveTried struct {
 		Save
 		Failed bool
@@ -74,7 +75,7 @@ const (
 	Failed
 )
 
-// Action is an output of Schedule.Step. The shell carries actions out in order.
+// Action is an output of Schedule.Step. The caller carries the actions out in order.
 type Action interface{ action() }
 
 type (
@@ -84,8 +85,8 @@ type (
 	AbortSave struct{}
 	// DeductSaved subtracts Changes from the server's count of unsaved changes.
 	DeductSaved struct{ Changes int64 }
-	// Rewrite starts an AOF rewrite. First means that it turns the AOF on, so writes are appended only from its snapshot
-	// cut onward.
+	// Rewrite starts an AOF rewrite. First means that it turns the AOF on, so writes are appended only from the moment of
+	// its snapshot onward.
 	Rewrite struct{ First bool }
 	// AbortRewrite cancels the rewrite, which still counts as running until RewriteEnded.
 	AbortRewrite struct{}

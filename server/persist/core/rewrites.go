@@ -20,7 +20,7 @@ type Log struct {
 	// restart could not replay them.
 	Baseless bool
 
-	// first is true if the running rewrite writes the base that ends Waiting.
+	// first is true if the running rewrite writes the AOF's first base, and so will clear Waiting.
 	first bool
 	// delayMin is the current backoff between failing rewrites, in minutes.
 	delayMin int64
@@ -127,8 +127,8 @@ func (s *Schedule) rewriteIfDue() {
 	}
 }
 
-// limited reports whether a due rewrite must wait for the backoff, and starts the backoff if necessary. Each failed
-// rewrite leaves one more increment file, so the delay doubles from a minute up to an hour.
+// limited reports whether an AOF rewrite that is due must wait for the backoff, and starts the backoff if necessary.
+// Each failed rewrite leaves one more incremental AOF file, so the delay doubles from a minute up to an hour.
 func (s *Schedule) limited() bool {
 	l := &s.Log
 	switch {
