@@ -6,19 +6,19 @@ import (
 	"valkey/server/repl"
 )
 
-// Sessions is the source of the receipts of kept sessions, which a primary sends to replicas as aside messages: between
-// two commands of the stream, without advancing the offset.
+// Sessions is the source of receipts: records of which requests of front port sessions have run. A primary sends them
+// to replicas as aside messages: between two commands of the stream, without advancing the offset.
 type Sessions interface {
-	// Flush passes to SendAside all pending messages that belong to the stream so far.
+	// Flush passes to SendAside all pending messages that concern writes already in the replication stream.
 	Flush()
 	// Opening returns the encoded messages that a newly connected replica gets first. It returns nil if there are no
-	// receipts.
+	// receipts (records of which session requests have run).
 	Opening() []byte
 }
 
 const (
-	// gatherMax is the most bytes of aside messages in one write, and gatherStreamMax the most stream bytes that are added
-	// to that write.
+	// gatherMax is the most bytes of out-of-band messages ([repl.Aside]) in one write to a replica, and gatherStreamMax
+	// the most bytes of the replication stream that are added to that write.
 	gatherMax       = 64 << 10
 	gatherStreamMax = 16 << 10
 )
@@ -29,26 +29,28 @@ type streamReader interface {
 	Offset() int64
 }
 
-// sealedReader is a stream reader that, once the server sends aside messages, reads only up to the last seal: the
-// offset up to which all such messages exist. See [repl.Aside].
+// sealedReader reads the replication stream. Once the server sends out-of-band messages ([repl.Aside]), it reads only
+// up to the last seal: the offset up to which all the messages that must precede the stream's bytes exist.
 type sealedReader struct {
 	*repl.Reader
-	// start is nil until the server sends aside messages. It is set once, under the engine lock.
+	// start is nil until the server begins to send out-of-band messages ([repl.Aside]). It is set once, under the engine
+	// lock.
 	start atomic.Pointer[asideStart]
 
-	// joined and until belong to the goroutine that pulls. joined is its copy of start, and is nil before Next has seen
-	// start set. until is the offset at which Next stops.
+	// joined and until belong to the goroutine that sends to the replica. joined is that goroutine's copy of start, and is
+	// nil until Next has seen start set. until is the offset at which Next stops.
 	joined *asideStart
 	until  int64
 }
 
-// asideStart is the point at which a replica begins to get aside messages.
+// asideStart is the point at which a replica begins to get out-of-band messages ([repl.Aside]).
 type asideStart struct {
 	log    *repl.Aside
 	reader *repl.Reader
-	// offset is the stream offset before which the first message is sent.
+	// offset is the position in the replication stream at which the first out-of-band message is inserted.
 	offset int64
-	// opening holds the messages that are sent before those from reader. The goroutine that pulls consumes it.
+	// opening holds the out-of-band messages that are sent before those from reader. The goroutine that sends to the
+	// replica consumes it.
 	opening []byte
 }
 
@@ -56,7 +58,8 @@ type asideStart struct {
 func (r *sealedReader) Next(limit int) []byte {
 	b := r.Reader.Next(limit)
 	if r.joined == nil {
-		// Load start after reading the stream: it is set before the bytes that it holds back are appended.
+		// Read r.start only after the stream. It is set before any stream bytes that must wait for out-of-band messages are
+		// appended, so this order cannot miss it.
 		if r.joined = r.start.Load(); r.joined == nil {
 			return b
 		}
@@ -65,23 +68,26 @@ func (r *sealedReader) Next(limit int) []byte {
 	return b[:min(int64(len(b)), max(r.until-r.Offset(), 0))]
 }
 
-// asideFeed is the feed for a replica that takes receipts. It alternates: first the aside messages up to a seal, then
-// the stream up to the same seal, and so on. All fields belong to the goroutine that pulls.
+// asideFeed supplies the bytes for a replica that accepts receipts (records of which session requests have run). Those
+// travel as out-of-band messages ([repl.Aside]), each ahead of its writes. So the feed alternates: first the messages
+// up to a seal (a stream offset up to which all messages exist), then the stream up to that offset. All fields belong
+// to the goroutine that sends to the replica.
 type asideFeed struct {
 	reader *sealedReader
 	// stream is reader, or the usersFeed that wraps it.
 	stream repl.Feed
 
-	// logUntil is the offset in the aside log up to which messages must be sent before the stream up to reader.until. It
-	// is -1 at first.
+	// logUntil is the offset in the log of out-of-band messages ([repl.Aside]) up to which they must be sent before the
+	// stream is sent up to reader.until. It is -1 at first.
 	logUntil int64
-	// gathered combines messages with the stream bytes that follow them, to save a write and a wake-up.
+	// gathered combines out-of-band messages with the stream bytes that follow them, to save a write and a wake-up.
 	gathered []byte
 	// sent is how many bytes of gathered have been sent.
 	sent int
 }
 
-// Next returns up to limit bytes to send: the messages that are due, or else the stream.
+// Next returns up to limit bytes to send: the out-of-band messages ([repl.Aside]) that are due, or else the replication
+// stream.
 func (f *asideFeed) Next(limit int) []byte {
 	if f.sent == len(f.gathered) {
 		if len(f.nextMessages(1)) == 0 {
@@ -106,8 +112,8 @@ func (f *asideFeed) Sent(n int) {
 	}
 }
 
-// advance moves on to the latest seal. It does nothing, and returns false, until the stream has been sent up to the
-// previous seal.
+// advance moves on to the latest seal, the stream offset up to which all out-of-band messages exist. It does nothing,
+// and returns false, until the stream has been sent up to the previous seal.
 func (f *asideFeed) advance() bool {
 	r := f.reader
 	if r.joined == nil || r.Offset() < r.until {
@@ -118,7 +124,8 @@ func (f *asideFeed) advance() bool {
 	return true
 }
 
-// nextMessages returns the next bytes of the messages that are due.
+// nextMessages returns up to limit bytes of the out-of-band messages ([repl.Aside]) that must be sent before more of
+// the replication stream.
 func (f *asideFeed) nextMessages(limit int) []byte {
 	start := f.reader.joined
 	switch {
@@ -157,9 +164,10 @@ func (f *asideFeed) gather() {
 	}
 }
 
-// SendAside sends one message, the concatenation of parts, to the replicas that take receipts. The server's first
-// message precedes everything that is appended to the stream from now on. Each later message precedes everything
-// appended since the end of the last batch.
+// SendAside sends one out-of-band message, the concatenation of parts, to the replicas that accept receipts (records of
+// which session requests have run). The server's first message arrives before everything that is appended to the
+// replication stream from now on. Each later message arrives before everything appended since the end of the last
+// batch.
 func (p *Primary) SendAside(parts ...[]byte) {
 	p.openAside()
 	p.aside.Add(parts...)
@@ -177,14 +185,15 @@ func (p *Primary) openAside() {
 	}
 }
 
-// seal lets replicas that take receipts read the stream up to its current end, and reports whether there are new
-// messages.
+// seal flushes the pending receipts (records of which session requests have run), and so lets the replicas that accept
+// them read the stream up to its current end. It reports whether there are new out-of-band messages ([repl.Aside]).
 func (p *Primary) seal() (hasGrown bool) {
 	p.Sessions.Flush()
 	return p.aside != nil && p.aside.Seal(p.history.Offset())
 }
 
-// sealReader wraps the stream reader of f, a replica that takes receipts, just before its stream begins.
+// sealReader wraps the stream reader of the replica f in a [sealedReader], so that the stream never overtakes its
+// out-of-band messages. It is called just before f's stream begins.
 func (p *Primary) sealReader(f *follower) *sealedReader {
 	p.Sessions.Flush()
 	opening := p.Sessions.Opening()
@@ -201,7 +210,7 @@ func (p *Primary) sealReader(f *follower) *sealedReader {
 	return r
 }
 
-// asideReader returns the follower's reader of the aside messages, or nil if it has none.
+// asideReader returns the replica's reader of the out-of-band messages ([repl.Aside]), or nil if it has none.
 func (f *follower) asideReader() *repl.Reader {
 	if f.sealed == nil {
 		return nil

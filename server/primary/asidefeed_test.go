@@ -11,8 +11,9 @@ import (
 	"valkey/server/repl"
 )
 
-// TestMessagesPrecedeTheirPartOfTheStream reads from the feed in random sizes at random moments, including in the
-// middle of a batch and before the first message.
+// TestMessagesPrecedeTheirPartOfTheStream checks that receipt messages reach a replica before the writes that they
+// describe. It reads from the feed in random sizes at random moments, including in the middle of a batch and before the
+// first message.
 func TestMessagesPrecedeTheirPartOfTheStream(t *testing.T) {
 	for seed := range uint64(20) {
 		random := rand.New(rand.NewPCG(seed, 0))

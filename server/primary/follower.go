@@ -18,7 +18,8 @@ type follower struct {
 	outlet *repl.Outlet
 	// reader is the replica's cursor in the stream. It is nil until its snapshot begins.
 	reader *repl.Reader
-	// sealed wraps reader once the stream has begun, if the replica takes receipts.
+	// sealed wraps reader once the stream has begun, if the replica takes receipts (records of which session requests have
+	// run). It keeps writes from being sent ahead of their receipts.
 	sealed *sealedReader
 	// users wraps reader once the stream has begun, if the replica takes ACL users.
 	users *usersFeed
@@ -45,7 +46,8 @@ func followerOf(cl *session.Client) *follower {
 
 func shellOf(f *core.Follower) *follower { return f.Stream.(*follower) }
 
-// Behind returns how much of the stream and of the aside messages has not been sent to the replica yet.
+// Behind returns how much has not been sent to the replica yet: of the replication stream, and of the messages that
+// travel beside it ([repl.Aside]).
 func (f *follower) Behind() (bytes, blocks int) {
 	if f.reader == nil {
 		return 0, 0

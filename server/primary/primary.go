@@ -45,12 +45,14 @@ type Primary struct {
 	Options
 	core    core.Primary
 	history *repl.History
-	// aside is the log of receipt messages. It is nil until the server has made receipts.
+	// aside is the log of messages that tell the replicas which session requests have run (receipts). It is nil until the
+	// server has made a receipt.
 	aside *repl.Aside
 
 	// copies holds the diskless snapshots that are still being written.
 	copies map[*core.Copy]*transfer
-	// reservations is keyed by the client id of the connection that gets the snapshot.
+	// reservations keep the stream in the backlog for dual-channel replicas that have yet to request it. The key is the
+	// client id of the connection that gets the snapshot.
 	reservations map[uint64]*reservation
 	// reservationTime is how long the stream is kept for a dual-channel replica after its snapshot connection has closed.
 	reservationTime time.Duration
@@ -58,13 +60,15 @@ type Primary struct {
 	// sent is the total bytes sent to replicas.
 	sent         atomic.Uint64
 	nextSecondMs clock.Instant
-	// sparesUntilMs is when sparesReceipts stops delaying full syncs. It is 0 until the first one has been delayed.
+	// sparesUntilMs is when full syncs stop being delayed to protect the replicas' records of session requests; see
+	// sparesReceipts. It is 0 until the first full sync has been delayed.
 	sparesUntilMs clock.Instant
-	// quiet is the last argument of Feed: the stream must not grow without need.
+	// quiet is the value last passed to Feed. While it is set, the stream must not grow without need.
 	quiet bool
 	// usersDue is set when the users have to be sent at the end of the batch; see AnnounceUsers.
 	usersDue bool
-	// asideDue is set when messages have been sealed, but the replicas' connections have not been told to pull them.
+	// asideDue is set when new receipt messages (see repl.Aside) are ready, but the replicas' connections have not been
+	// told to pull them.
 	asideDue bool
 	// progress is set when a replica or the AOF has advanced, so that WAIT and WAITAOF need checking.
 	progress bool
@@ -76,7 +80,7 @@ type Primary struct {
 	ended int64
 }
 
-// Open makes a zero Primary ready.
+// Open initializes a zero Primary.
 func (p *Primary) Open(o Options) {
 	p.Options = o
 	p.history = o.Engine.History
@@ -132,7 +136,8 @@ func (p *Primary) pull() {
 		if f.reader == nil {
 			continue
 		}
-		// Check only replicas that lag by more than this batch, which none has had a chance to take.
+		// Check the output limit only for replicas that lag by more than this batch, since no replica has had a chance to
+		// read the batch.
 		if f.reader.Offset() < p.grownTo {
 			p.Engine.Front.CheckOutput(cl)
 		}
@@ -182,8 +187,8 @@ func (p *Primary) world() core.World {
 		w.DelaySeconds = 0
 	}
 	if c.MinSyncReplicas > 0 || p.history.RecordText() != "" {
-		// Keep the backlog for good: the history holds the server's strict-mode position, which it needs even after it has
-		// left strict mode, in order to return.
+		// Keep the backlog for good: the replication history holds the server's position under its last in-sync set. The
+		// server needs that even after it has left strict mode, in order to re-enter it.
 		w.BacklogTTL = 0
 	}
 	if c.MinSyncReplicas > 0 && !barrier.Of(&e.Parts).Serves() {

@@ -11,18 +11,20 @@ import (
 // over its main connection. It learns the snapshot's offset on the second connection, and then asks for the stream from
 // there. Until it does, the primary keeps that part of the stream, even if the second connection has already closed.
 
-// reservation keeps the stream in the backlog for one such replica.
+// reservation keeps the stream in the backlog for a replica in a dual-channel sync, until the replica asks for it.
 type reservation struct {
-	// follower is the connection that gets the snapshot. Its reader pins the backlog.
+	// follower is the connection that gets the snapshot. Its stream reader keeps the backlog from being trimmed.
 	follower *follower
 	// untilMs is when the reservation expires. It is 0 while the snapshot connection is open.
 	untilMs clock.Instant
 }
 
-// reservationTime is how long a reservation outlives its snapshot connection.
+// reservationTime is how long the backlog reserved for a dual-channel sync is kept after its snapshot connection has
+// closed.
 const reservationTime = time.Minute
 
-// KeepStreams is DEBUG DELAY-RDB-CLIENT-FREE-SECONDS.
+// KeepStreams sets how long the backlog reserved for a dual-channel sync outlives its snapshot connection, for DEBUG
+// DELAY-RDB-CLIENT-FREE-SECONDS.
 func (p *Primary) KeepStreams(d time.Duration) { p.reservationTime = d }
 
 // AwaitsStream reports whether the client with this id is the snapshot connection of a replica that has yet to ask for
@@ -32,7 +34,8 @@ func (p *Primary) AwaitsStream(id uint64) bool { return p.reservations[id] != ni
 // Reservations is how many replicas have yet to ask for the stream that is kept for them.
 func (p *Primary) Reservations() int { return len(p.reservations) }
 
-// reserve keeps the stream from offset on, where the snapshot is taken, and sends the replica that offset.
+// reserve keeps the stream from offset on, where the snapshot of a dual-channel sync is taken, and sends the replica
+// that offset.
 func (p *Primary) reserve(f *follower, offset int64) {
 	h, id := p.history, f.client.ID
 	f.reader = h.Read(offset)
@@ -43,16 +46,16 @@ func (p *Primary) reserve(f *follower, offset int64) {
 	h.ForceSelect()
 }
 
-// joined ends the reservation of the snapshot connection id, because its replica has asked for the stream. It reports
-// whether there was a reservation.
+// joined releases the backlog reserved for the dual-channel sync with snapshot connection id, because its replica has
+// asked for the stream. It reports whether there was a reservation.
 func (p *Primary) joined(id uint64) bool {
 	there := p.reservations[id] != nil
 	p.releaseReservation(id)
 	return there
 }
 
-// postpone starts the expiry timer of a reservation whose snapshot connection, id, has closed. It reports whether there
-// is such a reservation.
+// postpone starts the expiry timer of the backlog reserved for a dual-channel sync whose snapshot connection, id, has
+// closed. It reports whether there is such a reservation.
 func (p *Primary) postpone(id uint64) bool {
 	r := p.reservations[id]
 	if r != nil && r.untilMs == 0 {
@@ -72,7 +75,8 @@ func (p *Primary) releaseReservation(id uint64) {
 	r.follower.reader = nil
 }
 
-// expireReservations releases the streams that no replica has asked for in time.
+// expireReservations releases the backlog reserved for dual-channel syncs whose replica has not asked for the stream in
+// time.
 func (p *Primary) expireReservations() {
 	for id, r := range p.reservations {
 		if r.untilMs > 0 && p.Engine.Now() > r.untilMs {

@@ -53,13 +53,13 @@ func (p *Primary) Synchronize(cl *session.Client, y engine.Sync) error {
 	return nil
 }
 
-// spareReceiptsMs is how long a primary without an in-sync set delays the full syncs that would destroy a replica's
-// receipts.
+// spareReceiptsMs is how long a primary without an in-sync set delays a full sync that would erase a replica's
+// receipts: its records of which session requests have run.
 const spareReceiptsMs = 10_000
 
-// sparesReceipts reports whether a replica's full sync has to wait. A strict primary that has restarted may have
-// uncommitted writes, and has no receipts for them. The sentinels are about to replace it by a replica that can answer
-// for its sessions.
+// sparesReceipts reports whether a replica's full sync has to wait, because it would erase the replica's receipts:
+// records of which session requests have run. A restarted strict-mode primary may have uncommitted writes but no
+// receipts for them, and the sentinels are about to replace it with a replica that has the receipts.
 func (p *Primary) sparesReceipts(r *session.Replica) bool {
 	if !r.HasReceipts || !p.LacksSet() {
 		return false

@@ -9,42 +9,45 @@ import (
 
 // Users is the source of the ACL users that a primary sends to its replicas under replicate-acl.
 type Users interface {
-	// Offer returns the key of the users' digest, and whether the server shares its users.
+	// Offer returns the secret key for the digest of the ACL users, and whether the server shares its users with replicas.
 	Offer() (key string, shares bool)
 	// Message returns the encoded command that carries the users to a replica.
 	Message(knowsRoles bool) []byte
 }
 
-// usersFeed is the repl.Feed for a replica that supports replicate-acl. It inserts the message with the users between
-// two commands of the stream. At most one message is pending, and a later one replaces it, since users may arrive early
-// but never late.
+// usersFeed is the repl.Feed for a replica that supports replicate-acl. It inserts a message with the ACL users between
+// two commands of the stream. At most one message is pending, and a later one replaces it, since the users may reach
+// the replica early but never late.
 type usersFeed struct {
 	reader streamReader
 	// knowsRoles is set if the replica supports ACL roles.
 	knowsRoles bool
 
-	// sending is the unsent part of the current message. It belongs to the goroutine that pulls.
+	// sending is the unsent part of the current message. Only the goroutine that calls Next and Sent uses it.
 	sending []byte
-	// stop is the pending message, or nil. It is set under the engine lock, and the goroutine that pulls removes it once
-	// it has been filled and the stream has reached it.
+	// stop is the pending message with the ACL users, or nil. It is set under the engine lock. The goroutine that sends
+	// the feed removes it once its content is filled in and the stream has reached its offset.
 	stop atomic.Pointer[usersStop]
 }
 
-// usersStop is an offset in the stream at which the users must be sent, with their message. It is immutable.
+// usersStop is an offset in the replication stream at which the ACL users must be sent, and the message that carries
+// them. It is immutable.
 type usersStop struct {
-	offset  int64
-	message []byte // nil until the batch that has changed the users ends
+	offset int64
+	// message is nil until the batch of commands that changed the ACL users ends.
+	message []byte
 }
 
-// stopAt holds the stream back at offset until fill is called. If an earlier stop is still pending, its offset is kept
-// instead.
+// stopAt stops sending the stream at offset until fill has supplied the ACL users to insert there. If an earlier stop
+// is still pending, its offset is kept instead.
 func (f *usersFeed) stopAt(offset int64) {
 	if old := f.stop.Load(); old == nil || !f.stop.CompareAndSwap(old, &usersStop{offset: old.offset}) {
 		f.stop.Store(&usersStop{offset: offset})
 	}
 }
 
-// fill attaches the current users to a pending stop that has no message yet, and reports whether it did.
+// fill supplies the current ACL users as the message of a pending [usersStop] that has none yet, and reports whether it
+// did.
 func (f *usersFeed) fill(users Users) bool {
 	stop := f.stop.Load()
 	if stop == nil || stop.message != nil {
@@ -54,11 +57,12 @@ func (f *usersFeed) fill(users Users) bool {
 	return true
 }
 
-// Next returns up to limit bytes to send: the stream as far as the pending stop, and then the stop's message.
+// Next returns up to limit bytes to send: the stream up to the offset of a pending [usersStop], and then its message
+// with the ACL users.
 func (f *usersFeed) Next(limit int) []byte {
 	if len(f.sending) == 0 {
 		b := f.reader.Next(limit)
-		// Load after reading the stream: a stop is set before the bytes that it holds back are appended.
+		// Load f.stop only after reading the stream: a stop is always set before the bytes after it are appended.
 		stop := f.stop.Load()
 		if stop == nil {
 			return b
@@ -82,8 +86,8 @@ func (f *usersFeed) Sent(n int) {
 	}
 }
 
-// feedStream starts sending the stream to f from its reader's offset. It adds the users, the receipts and compression
-// if the replica takes them.
+// feedStream starts sending the replication stream to f from its reader's offset. As far as the replica supports them,
+// it adds the ACL users, receipts (records of which session requests have run) and compression.
 func (p *Primary) feedStream(f *follower) {
 	var reader streamReader = f.reader
 	if f.TakesReceipts {
@@ -109,8 +113,8 @@ func (p *Primary) feedStream(f *follower) {
 	f.outlet.Switch(feed)
 }
 
-// AnnounceUsers schedules the users to be sent when the batch ends, ahead of anything that is appended to the stream
-// from now on.
+// AnnounceUsers schedules the ACL users to be sent to the replicas when the batch of commands ends, ahead of anything
+// that is appended to the stream from now on.
 func (p *Primary) AnnounceUsers() {
 	for _, cl := range p.Engine.Repl.Replicas() {
 		if f := followerOf(cl); f.users != nil {
@@ -120,7 +124,7 @@ func (p *Primary) AnnounceUsers() {
 	}
 }
 
-// sendUsers sends the users at the end of a batch in which AnnounceUsers was called.
+// sendUsers sends the ACL users to the replicas, at the end of a batch in which AnnounceUsers was called.
 func (p *Primary) sendUsers() {
 	p.usersDue = false
 	for _, cl := range p.Engine.Repl.Replicas() {

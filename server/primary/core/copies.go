@@ -53,8 +53,8 @@ const (
 )
 
 // waitForOthers reports whether a diskless full sync should wait for more replicas to share its snapshot. With little
-// data it should not: no waiting replica could replace the primary, and a second snapshot costs a new fleet less than
-// that risk. With no data at all it does wait, as the data may have been lost while the replicas still have it.
+// data it should not: a replica cannot take over while it waits, and that risk outweighs the cost of a second snapshot.
+// With no data at all it does wait, as the primary may have lost data that the replicas still have.
 func (w *World) waitForOthers() bool {
 	return w.Keys == 0 || w.Bytes > quickBytesMax || w.SlowSave || w.DelaySeconds > usualDelay
 }
@@ -167,7 +167,7 @@ func (p *Primary) begun(c *Copy, group []*Follower) {
 	}
 }
 
-// waitFor counts the replicas that wait for c to be finished, or are being sent it while it is written.
+// waitFor counts the replicas that wait for the snapshot c to be finished, or are being sent it while it is written.
 func (p *Primary) waitFor(c *Copy) (n int) {
 	for _, f := range p.followers {
 		if f.copy == c && f.State == session.ReplicaWaitEnd {
@@ -184,7 +184,7 @@ func (p *Primary) made(c *Copy, failed bool) {
 		p.note("The snapshot for a diskless sync is complete")
 		// Matched by Valkey's tests: the whole text.
 		p.note("Diskless rdb transfer, done reading from pipe, %d replicas still up.", p.waitFor(c))
-		return // The replicas may not have been sent all of it yet; Sent follows for each.
+		return // The replicas may not have been sent the whole snapshot yet; a Sent event follows for each.
 	}
 	for _, f := range p.followers {
 		switch {

@@ -17,7 +17,7 @@ type Follower struct {
 	// Codec is the compression that is used on the replica's link.
 	Codec envelope.Codec
 
-	// CopyAt is how many bytes of its snapshot the replica has been sent. The shell updates it and the next three
+	// CopyAt is how many bytes of its snapshot the replica has been sent. The caller of Step updates it and the next three
 	// fields before each Second event.
 	CopyAt int64
 	// CopyWaits is set if more of the snapshot is ready to be sent to the replica.
@@ -35,11 +35,11 @@ type Follower struct {
 	onAck bool
 	// movedMs is when the replica was last seen to make progress with its snapshot.
 	movedMs clock.Instant
-	// movedAt is the value of CopyAt at movedMs.
+	// movedAt is how many bytes of its snapshot the replica had been sent (CopyAt) at movedMs.
 	movedAt int64
-	// heardMs is when Received last grew, or CopyBeside was last set.
+	// heardMs is when the replica last showed a sign of life: Received grew, or CopyBeside was set.
 	heardMs clock.Instant
-	// heard is the value of Received at heardMs.
+	// heard is the value that the byte counter Received had at heardMs.
 	heard uint64
 }
 
@@ -211,7 +211,7 @@ func (p *Primary) lookAfter(f *Follower) {
 	case f.CopyAt != f.movedAt || !f.CopyWaits || f.movedMs == 0:
 		f.movedAt, f.movedMs = f.CopyAt, p.now
 	case f.State == session.ReplicaSendBulk && p.secondsSince(f.heardMs) <= p.w.Timeout:
-		// Slow but alive, and reading from a file holds up no other replica.
+		// The replica is slow but alive, and its snapshot comes from a file, so it holds up no other replica.
 	case p.secondsSince(f.movedMs) > p.w.Timeout:
 		// Matched by Valkey's tests: the whole text.
 		p.warn("Disconnecting timedout replica (full sync): %s", f.Name)

@@ -38,7 +38,7 @@ type Failover struct {
 	state FailoverState
 	// asked is set once REPLCONF GETACK has been sent to the replicas.
 	asked bool
-	// from and to are the stream offsets at which that GETACK begins and ends.
+	// from and to are the stream offsets at which the REPLCONF GETACK sent to the replicas begins and ends.
 	from, to int64
 }
 
@@ -50,7 +50,7 @@ type Candidate struct {
 	Ack int64
 }
 
-// Decision is what the shell must do next in a failover.
+// Decision is what the caller of [Failover.Next] must do next in a failover.
 type Decision int
 
 // The results of [Failover.Next].

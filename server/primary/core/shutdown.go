@@ -49,7 +49,7 @@ func (s *Shutdown) Begin(e Ending, timeoutMs int64, nowMs clock.Instant) Shutdow
 	return AwaitReplica
 }
 
-// Next returns the next step. It is called at the end of a batch.
+// Next returns what the server should do now about shutting down. It is called after each batch of commands.
 func (s *Shutdown) Next(e Ending, nowMs clock.Instant) ShutdownStep {
 	switch waits := s.UntilMs != 0; {
 	case s.Done, e.Paused:
@@ -64,7 +64,7 @@ func (s *Shutdown) Next(e Ending, nowMs clock.Instant) ShutdownStep {
 	return ObeySignal
 }
 
-// Cancel keeps the server running. It reports whether writers were held back.
+// Cancel abandons the shutdown. It reports whether writes had been paused to wait for replicas.
 func (s *Shutdown) Cancel() (waited bool) {
 	waited, s.UntilMs = s.UntilMs != 0, 0
 	return waited

@@ -20,7 +20,8 @@ const (
 	successionSettleMs = 1000
 )
 
-// Prospects is the server state from which a Succession decides whether to keep waiting.
+// Prospects is the server state from which a primary that is shutting down decides whether to keep waiting for a
+// replica to be promoted; see [Succession].
 type Prospects struct {
 	// Possible is set if the server is a primary with a sentinel and an online replica.
 	Possible    bool
