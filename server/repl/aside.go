@@ -9,12 +9,13 @@ import (
 // of its stream, and that does not advance the replication offset.
 const AsideCommand = "ASIDE"
 
-// asideKept is how many bytes of messages an Aside retains after all readers have read them. It also determines the
-// size of the blocks.
+// asideKept is how many bytes of messages an [Aside] log retains after all readers have read them. It also determines
+// the size of the log's memory blocks.
 const asideKept = 256 << 10
 
-// Aside is a log of messages that must reach a replica before the part of the stream that was produced with them. So
-// its readers read the stream only up to the last seal (see [Aside.Seal]). All methods but Sealed need the engine lock.
+// Aside is a log of messages that are sent to replicas beside the replication stream. Each must arrive before the
+// stream bytes that were produced with it. So readers may read the stream only as far as [Aside.Seal] has declared this
+// log complete. All methods but Sealed need the engine lock.
 type Aside struct {
 	log    *History
 	header []byte
@@ -76,8 +77,9 @@ func (h *History) link(data []byte) {
 	h.memory += b.memory()
 }
 
-// Seal declares that the log has all messages for the stream up to offset, which must lie between two commands. It
-// reports whether messages have been added since the last call.
+// Seal declares that this log has all messages that belong to the replication stream up to offset, so that readers may
+// send the stream that far. offset must lie between two commands. It reports whether messages have been added since the
+// last call.
 func (a *Aside) Seal(offset int64) (hasGrown bool) {
 	a.sealedLog.Store(a.log.offset)
 	a.sealedStream.Store(offset)
@@ -85,8 +87,8 @@ func (a *Aside) Seal(offset int64) (hasGrown bool) {
 	return a.log.TakeGrown()
 }
 
-// Sealed returns the last seal. A reader may send the stream up to the offset stream once it has sent the messages up
-// to the offset log.
+// Sealed returns the offsets that the last [Aside.Seal] recorded. Once a reader has sent this log's messages as far as
+// the result log, it may send the replication stream as far as the result stream.
 func (a *Aside) Sealed() (stream, log int64) {
 	// Load stream first: a concurrent Seal can then make log newer than stream, but never older.
 	stream = a.sealedStream.Load()

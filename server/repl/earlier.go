@@ -24,8 +24,8 @@ func (h *History) Current() []Span {
 	return []Span{{h.id2, h.second - 1}, {h.id, h.offset}}
 }
 
-// Earlier returns the older histories that the data includes, or that a restore has replaced on purpose, oldest first.
-// No replica can resume from them, but they prove to a replica that it loses nothing by a full sync.
+// Earlier returns the older replication histories that the data includes, or that a restore has replaced on purpose,
+// oldest first. No replica can resume from them, but they prove to a replica that it loses nothing by a full sync.
 func (h *History) Earlier() []Span { return h.earlier }
 
 // Includes reports whether the data includes the history id up to offset, or a restore has replaced that much of it on
@@ -61,7 +61,8 @@ func FormatSpans(spans []Span) string {
 	return strings.Join(words, " ")
 }
 
-// ParseSpans reads what [FormatSpans] writes. It skips malformed words, which is safe: a missing span only proves less.
+// ParseSpans reads what [FormatSpans] writes. It skips malformed words, which is safe: without a span, the server only
+// claims to hold less history than it does.
 func ParseSpans(text string) (spans []Span) {
 	for word := range strings.FieldsSeq(text) {
 		id, offset, _ := strings.Cut(word, "@")

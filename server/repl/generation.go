@@ -12,7 +12,8 @@ const Generations = 1 << 11
 // generationDigits is how many digits at the end of an id hold its generation.
 const generationDigits = 3
 
-// Generation returns the history's generation. It changes when the server begins to continue another process's history.
+// Generation returns the small number in the replication id that tells this primary from its predecessors (see
+// [Generations]). It changes when the server takes over another process's replication stream.
 func (h *History) Generation() uint64 { return generationOf(h.id) }
 
 func generationOf(id string) uint64 {

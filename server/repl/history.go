@@ -28,27 +28,33 @@ const AnyDB = -1
 // counts from 1. All methods need the engine lock.
 type History struct {
 	id, id2 string
-	// second is the wire offset up to which id2 is valid, or -1 if there is no id2.
-	second  int64
-	earlier []Span // see Earlier
+	// second is the offset (counted from 1, as in PSYNC) up to which id2 is valid, or -1 if there is no id2.
+	second int64
+	// earlier has the older replication ids that the data includes; see Earlier.
+	earlier []Span
 	offset  int64
 	// db is the database that the stream has selected, or AnyDB for none.
 	db int
 	// selects forces a SELECT before the next command that needs a database.
 	selects bool
-	behind  bool   // see SetBehind
-	ahead   int64  // see SetAhead
-	breaks  uint64 // see Breaks
-	source  Source
-	missed  Missed
-	record  record
-	holder  Holder
-	unled   bool // see SetUnled
+	// behind says that a command has run whose bytes are not in the stream yet; see SetBehind.
+	behind bool
+	// ahead is how many stream bytes before the current command are not appended yet; see SetAhead.
+	ahead  int64
+	breaks uint64 // see Breaks
+	source Source
+	missed Missed
+	record record
+	holder Holder
+	// unled is set on a strict primary that leads no in-sync set; see SetUnled.
+	unled bool
 
-	withheld atomic.Bool // see Withhold
+	// withheld says that nothing may be sent to replicas for now; see Withhold.
+	withheld atomic.Bool
 
 	limit int64
-	kept  int64 // see Keep
+	// kept is the offset from which the backlog retains the stream even beyond its limit; see Keep.
+	kept int64
 	// head and tail are the oldest and the newest block of the backlog, or nil if there is no backlog.
 	head, tail *block
 	// bytes is the number of stream bytes in the backlog.
@@ -58,10 +64,10 @@ type History struct {
 	shared  atomic.Pointer[block]
 	readers []*Reader
 	spares  []*block
-	// sparesIdle is how many of the spare blocks have not been needed since the last Age.
+	// sparesIdle is how many of the spare blocks have not been needed since the last call of Age.
 	sparesIdle int
-	// dubious is the highest offset at which a reader was ended, or -1. Such a reader may still access its block, so
-	// blocks that start at or before this offset are not reused.
+	// dubious is the highest offset that a reader had when End released it, or -1. Such a reader may still access its
+	// block, so blocks that start at or before this offset are not reused.
 	dubious int64
 	grown   bool
 }
@@ -74,8 +80,8 @@ func New(id string, backlogBytes int64) *History {
 // ID returns the current replication id.
 func (h *History) ID() string { return h.id }
 
-// Second returns the previous replication id, and the wire offset up to which a replica may resume with it. They are
-// NoID and -1 if there is none.
+// Second returns the previous replication id, and the offset (counted from 1, as in PSYNC) up to which a replica may
+// resume with it. They are NoID and -1 if there is none.
 func (h *History) Second() (id string, offset int64) { return h.id2, h.second }
 
 // Offset returns the replication offset: the total length of the stream so far.
@@ -88,7 +94,8 @@ func (h *History) DB() int { return h.db }
 // stream.
 func (h *History) Active() bool { return h.tail != nil }
 
-// First returns the wire offset of the oldest byte in the backlog, or 0 if there is no backlog.
+// First returns the offset (counted from 1, as in PSYNC) of the oldest byte in the backlog, or 0 if there is no
+// backlog.
 func (h *History) First() int64 {
 	if h.tail == nil {
 		return 0
@@ -106,7 +113,7 @@ func (h *History) Memory() int { return h.memory }
 func (h *History) SetLimit(bytes int64) {
 	h.limit = bytes
 	if h.tail != nil && len(h.tail.data) > h.blockBytes() {
-		// Start a new tail: the tail is never trimmed, and its capacity may be many times the new limit.
+		// Start a new block: the newest block is never trimmed, and its capacity may be many times the new limit.
 		h.spares, h.sparesIdle = nil, 0
 		h.extend()
 	}
@@ -220,8 +227,8 @@ func (h *History) SetBehind(on bool) { h.behind = on }
 // Behind reports whether the stream lags behind the data; see SetBehind.
 func (h *History) Behind() bool { return h.behind }
 
-// Breaks counts the calls of Renew and Adopt, after each of which the data is no longer the result of the earlier
-// stream.
+// Breaks counts the calls of Renew and Adopt. After either, the data no longer follows from the earlier replication
+// stream, so state derived from that stream is invalid.
 func (h *History) Breaks() uint64 { return h.breaks }
 
 // SetAhead records how many bytes of the primary's stream precede the command that a replica is about to run, but have

@@ -15,7 +15,7 @@ import (
 type model struct {
 	base int64 // offset of all[0]
 	all  []byte
-	// promised is how many bytes at the end the backlog must keep, even without readers.
+	// promised is how many of the stream's last bytes the backlog must keep, even without readers.
 	promised int64
 }
 
@@ -252,7 +252,8 @@ func TestIDs(t *testing.T) {
 	}
 }
 
-// TestRestore: a restarted primary continues the history that its data names, and replicas resume.
+// TestRestore checks that a restarted primary continues the replication history recorded in its data, so that replicas
+// can resume.
 func TestRestore(t *testing.T) {
 	a := strings.Repeat("a", 40)
 	h := repl.New(repl.NewID(), 64<<10)

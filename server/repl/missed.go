@@ -17,7 +17,7 @@ type Missed struct {
 func (h *History) Missed() Missed { return h.missed }
 
 // Miss records that a command from the primary has failed. A caller that keeps executing the stream after it must call
-// Void.
+// Void, to mark the data as incomplete.
 func (h *History) Miss(command string) {
 	h.missed.Commands++
 	if h.missed.Commands == 1 {
@@ -26,16 +26,16 @@ func (h *History) Miss(command string) {
 	}
 }
 
-// Halted reports whether the server has stopped executing the stream at a command that failed. It then has every write
-// up to its offset, so its position still counts. But it may also have run part of a transaction, so only a full sync
-// can continue from there.
+// Halted reports whether the server has stopped executing the primary's stream at a command that failed. It then has
+// every write up to its offset, so that offset is still valid. But it may also have run part of a transaction, so only
+// a full sync can continue from there.
 func (h *History) Halted() bool { return h.missed.Commands > 0 && !h.record.void }
 
 // Incomplete reports whether the server has kept executing the stream after a command that failed.
 func (h *History) Incomplete() bool { return h.missed.Commands > 0 && !h.Halted() }
 
-// DataID returns the replication id to save in files with the data. After a Miss it is an id that no primary knows, so
-// that a restart leads to a full sync.
+// DataID returns the replication id to save in files with the data. After a command from the primary has failed here
+// (see Miss), it is an id that no primary knows, so that a restart leads to a full sync.
 func (h *History) DataID() string {
 	if h.missed.Commands > 0 {
 		return h.missed.dataID

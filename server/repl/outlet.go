@@ -20,13 +20,13 @@ type Outlet struct {
 		said       []byte
 		feed       Feed
 	}
-	// from is the feed whose bytes Next last returned, or nil if they came from Say. It belongs to the goroutine that
-	// pulls.
+	// from is the feed whose bytes Next last returned, or nil if they came from Say. Only the goroutine that calls Next
+	// uses it.
 	from  Feed
 	taken atomic.Uint64
 	total *atomic.Uint64
 
-	// withheld points to the History's flag; see [History.Withhold].
+	// withheld points to the History's flag that pauses the feeds of all outlets; see [History.Withhold].
 	withheld *atomic.Bool
 }
 
@@ -64,7 +64,8 @@ func (o *Outlet) Next(limit int) []byte {
 		return nil
 	}
 	b := feed.Next(limit)
-	if o.withheld.Load() { // Check after reading the feed: the flag is set before the withheld bytes are appended.
+	// Check after reading the feed: the flag is set before any bytes that must not be sent yet reach the feed.
+	if o.withheld.Load() {
 		return nil
 	}
 	return b

@@ -34,10 +34,10 @@ func (h *History) SetSource(s Source) { h.source = s }
 // Written returns the offset at which the last write ends. Only idle bytes (Source.Idle) follow it.
 func (h *History) Written() int64 { return h.offset - h.source.Idle }
 
-// NoWriteSince marks a primary's stream as idle from offset on, because that part holds no client's write. It may hold
-// deletions by expiry or eviction, which a successor need not have. The call does nothing once the stream has an
-// in-sync set's record: strict mode compares the idle bytes of servers, and a replica cannot tell such a deletion from
-// a client's.
+// NoWriteSince marks a primary's stream as idle (see Source.Idle) from offset on, because that part holds no client's
+// write. It may hold deletions by expiry or eviction, which the next primary need not have. The call does nothing once
+// the stream has recorded an in-sync set: strict mode compares the servers' counts of idle bytes, and a replica cannot
+// tell such a deletion from a client's.
 func (h *History) NoWriteSince(offset int64) {
 	if h.record.text == "" && h.Active() {
 		h.source.Idle = h.offset - offset

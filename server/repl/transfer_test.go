@@ -29,7 +29,7 @@ func take(t *repl.Transfer) *taker {
 	return k
 }
 
-// run reads, limit bytes at a time, until the transfer ends or it has got most bytes.
+// run reads, limit bytes at a time, until the transfer ends or the total reaches the argument most.
 func (k *taker) run(most, limit int) {
 	for range k.more {
 		for b := k.r.Next(limit); len(b) > 0 && k.got.Len() < most; b = k.r.Next(limit) {
@@ -108,7 +108,7 @@ func TestTransferEnds(t *testing.T) {
 	}
 }
 
-// Text queued by Say comes before the feed's bytes, and the feed can be switched between two pieces.
+// Text queued by Say is sent before the bytes of the outlet's source, and the source can be switched between two reads.
 func TestOutlet(t *testing.T) {
 	var total atomic.Uint64
 	o := repl.New(repl.NewID(), 0).NewOutlet(&total)

@@ -27,11 +27,12 @@ import (
 
 // Beat is one heartbeat from a strict primary to a replica.
 type Beat struct {
-	// News is the primary's committed offset, or -1 if it has no in-sync set.
+	// News is the primary's committed offset (the one that all in-sync replicas have reached), or -1 if it has no in-sync
+	// set.
 	News int64
 	// Lease is the length of the lease that the answer grants, in whole milliseconds.
 	Lease time.Duration
-	// Hog names the kept session in whose command the primary is stuck. It is normally empty.
+	// Hog names the front-port session whose command the primary is stuck in. It is normally empty.
 	Hog string
 }
 
@@ -65,7 +66,8 @@ func parseBeat(line []byte) (b Beat, ok bool) {
 // beatTimeout is how long either end waits for the other.
 const beatTimeout = 10 * time.Second
 
-// ErrNoBeats says that the primary has refused the connection for beats, as Valkey and releases up to 0.4.0 do.
+// ErrNoBeats says that the primary has refused the connection for lease heartbeats, as Valkey and our releases up to
+// 0.4.0 do.
 var ErrNoBeats = errors.New("the primary sends no beats")
 
 const wireOK = "+OK\r\n"
@@ -101,8 +103,9 @@ func (c BeatConn) exchange(wire []byte) (line []byte, err error) {
 	return c.in.ReadSlice('\n')
 }
 
-// AnswerBeats is the replica's half. It connects, and for each beat calls heard and then answers. It answers only if
-// ctx is still alive after heard has returned. Any goroutine may call it after Ask.
+// AnswerBeats runs the replica's side of the lease heartbeats. It connects to the primary, and for each [Beat] calls
+// heard and then answers. It answers only if ctx is still alive after heard has returned. Any goroutine may call it
+// after Ask.
 func (l *Link) AnswerBeats(ctx context.Context, run, history string, heard func(Beat)) error {
 	var w wire
 	dialing, dialed := context.WithTimeout(ctx, beatTimeout)
@@ -112,7 +115,8 @@ func (l *Link) AnswerBeats(ctx context.Context, run, history string, heard func(
 	}
 	ctx, hangUp := context.WithCancel(ctx)
 	defer hangUp()
-	context.AfterFunc(ctx, func() { _ = w.conn.Close() }) // An answer that is lost only shortens the lease.
+	// Closing may lose an answer to a heartbeat, which only shortens the primary's lease.
+	context.AfterFunc(ctx, func() { _ = w.conn.Close() })
 	c := NewBeatConn(w.conn)
 	if login := l.who.login(); login != nil {
 		if err := c.request(command(nil, login...)); err != nil {

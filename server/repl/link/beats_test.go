@@ -7,7 +7,8 @@ import (
 	"valkey/frontend/syncset"
 )
 
-// These encodings are part of the protocol. Older releases know only the forms for a lease of full length.
+// TestGoldenGrants pins the wire format of a strict primary's heartbeats, and of the acknowledgements that grant it a
+// lease. Older releases know only the forms for a lease of full length.
 func TestGoldenGrants(t *testing.T) {
 	const short = 200 * time.Millisecond
 	for text, want := range map[string]Beat{

@@ -11,7 +11,7 @@ import (
 )
 
 // AskBeside opens the second connection of a dual-channel sync, after the primary has asked for one. It returns the
-// replication id and offset at which the snapshot is taken. The caller calls Copy next.
+// replication id and offset at which the snapshot is taken. The caller then receives the snapshot with Copy.
 func (l *Link) AskBeside() (Answer, error) {
 	second, err := l.connect()
 	if err != nil {
@@ -23,23 +23,24 @@ func (l *Link) AskBeside() (Answer, error) {
 	return at, l.cause(err)
 }
 
-// filling buffers the stream in the reserve during a dual-channel sync, while the snapshot arrives over the second
-// connection and is loaded.
+// filling buffers the replication stream in Link.reserve during a dual-channel sync, while the snapshot arrives over
+// the second connection and is loaded.
 type filling struct {
 	l  *Link
 	at Answer
 	// streaming is closed once the primary has agreed to send the stream.
 	streaming chan struct{}
-	// resting tells run to stop filling the reserve.
+	// resting tells run to stop buffering the stream.
 	resting atomic.Bool
-	// ended receives the result of run, which is nil if the reserve is full or resting was set.
+	// ended receives the result of run, which is nil if the buffer (Link.reserve) is full or resting was set.
 	ended chan error
 }
 
-// fill starts the goroutine that buffers the stream in the reserve.
+// fill starts the goroutine that buffers the replication stream in l.reserve while the snapshot loads.
 func (l *Link) fill() {
 	f := l.filling
-	l.helpers.Go(func() { // Close waits for this goroutine. It ends with the main connection, or when resting is set.
+	// Close waits for this goroutine. It ends when the main connection does, or when f.resting tells it to stop.
+	l.helpers.Go(func() {
 		err := f.run()
 		if err != nil {
 			l.second.Load().close() // The snapshot is useless without the stream that follows it.
@@ -48,8 +49,8 @@ func (l *Link) fill() {
 	})
 }
 
-// end stops the buffering when the snapshot has been loaded, or its load has failed with err. After a successful load,
-// the stream is read from the reserve first.
+// end stops the buffering of the stream when the snapshot has been loaded, or its load has failed with err. After a
+// successful load, the buffered bytes are read before any more from the connection.
 func (f *filling) end(err error) error {
 	l := f.l
 	defer l.second.Store(nil)
@@ -77,8 +78,8 @@ func (f *filling) end(err error) error {
 	return l.main.conn.SetReadDeadline(time.Time{})
 }
 
-// run asks for the stream, and buffers it in the reserve. Once the reserve is full it returns, and the primary has to
-// hold the rest.
+// run asks for the replication stream, and buffers it in Link.reserve. Once that buffer is full it returns, and the
+// primary has to hold the rest.
 func (f *filling) run() error {
 	l := f.l
 	if _, err := l.talk(l.main, NewPairing(f.at)); err != nil {
@@ -118,7 +119,8 @@ func (f *filling) run() error {
 // errNoStream ends a dual-channel sync in which the primary no longer has the stream from the snapshot's offset.
 var errNoStream = errors.New("the primary does not continue from its copy")
 
-// errDrained says that the reserve is empty, which means that all whole commands of it have been executed.
+// errDrained says that the stream buffered during a dual-channel sync is used up: all its complete commands have been
+// executed.
 var errDrained = errors.New("the reserve is empty")
 
 // Reserve returns how many bytes of the stream are buffered while the snapshot of a dual-channel sync loads, and the

@@ -92,8 +92,8 @@ func dualFollower() *follower {
 	return &follower{timeout: time.Hour, who: link.Introduction{Port: 7001, Version: "9.1.2", DualChannel: true}}
 }
 
-// TestDualEveryCut: wherever the primary breaks off either connection, the replica has a prefix of the stream, and has
-// that only after a complete snapshot.
+// TestDualEveryCut has the primary close either connection after every possible number of bytes. The replica must end
+// up with a prefix of the stream, and must apply none of the stream unless the snapshot was complete.
 func TestDualEveryCut(t *testing.T) {
 	copied, full := strings.Repeat("copy ff ", 40), set+ping+"\r\n"+set
 	main, second := alone+continues+full, placed+copied+mark
@@ -176,8 +176,8 @@ func TestDualRefusals(t *testing.T) {
 	}
 }
 
-// TestReserve: the stream that arrives while the snapshot loads is buffered up to the limit, and the primary keeps the
-// rest. All of it is executed before the replica counts as caught up and acknowledges.
+// TestReserve checks that the replica buffers the stream that arrives while the snapshot loads, up to a limit, and
+// leaves the rest with the primary. It must execute all of it before it counts as caught up and acknowledges.
 func TestReserve(t *testing.T) {
 	const block, input, limit = 16 << 10, 64 << 10, 40 << 10
 	full := strings.Repeat(set, 10_000)
@@ -215,7 +215,8 @@ func TestReserve(t *testing.T) {
 	})
 }
 
-// TestReserveUnlimited: a limit of 0 is none.
+// TestReserveUnlimited checks that with a limit of 0, the replica buffers all of the stream that arrives while the
+// snapshot loads.
 func TestReserveUnlimited(t *testing.T) {
 	full := strings.Repeat(set, 10_000)
 	synctest.Test(t, func(t *testing.T) {

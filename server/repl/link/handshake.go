@@ -27,7 +27,8 @@ type Introduction struct {
 	Version string
 	// NodeID is the replica's cluster node id. It is empty outside a cluster.
 	NodeID string
-	// ShardNode replaces NodeID in a strict cluster. It is the capability that the function [ShardNode] returns.
+	// ShardNode replaces NodeID in a strict cluster. It is the REPLCONF capability word that carries the node's id and bus
+	// address; see the function [ShardNode].
 	ShardNode string
 	// ID is the replication id from which the replica wants to resume. Empty asks for a full sync.
 	ID string
@@ -35,16 +36,18 @@ type Introduction struct {
 	Offset int64
 	// Failover sends PSYNC FAILOVER: this server was the primary, and asks the other to take over.
 	Failover bool
-	// Ended goes with Failover. It is the number of the in-sync set that this server has stopped leading, or empty for
-	// none.
+	// Ended is used only with Failover. It is the number of the in-sync set whose primary this server has ceased to be, or
+	// empty for none.
 	Ended string
 	// DualChannel offers to take the snapshot over a second connection, in parallel with the stream.
 	DualChannel bool
 	// Users lets the primary send its ACL users between the commands of the stream.
 	Users bool
-	// Receipts lets the primary send the receipts of kept sessions between the commands of the stream.
+	// Receipts lets the primary send receipts, which record the requests that front port sessions have run, between the
+	// commands of the stream.
 	Receipts bool
-	// HasReceipts says that the replica holds receipts, which a full sync would discard.
+	// HasReceipts says that the replica holds receipts: records of which session requests have run. A full sync would
+	// erase them.
 	HasReceipts bool
 	// Codecs lists the compression codecs that the primary may use for the snapshot and the stream.
 	Codecs []string
@@ -60,9 +63,9 @@ func (who *Introduction) codecWords() (words []string) {
 
 // Offer is a primary's answer to Introduction.Users. It is zero if the primary does not support replicate-acl.
 type Offer struct {
-	// Key is the key of the users' digest that INFO shows.
+	// Key is the HMAC key for the digest of the ACL users that INFO shows.
 	Key string
-	// Shares is set if the primary will send its users at the start of the stream.
+	// Shares is set if the primary will send its ACL users at the start of the replication stream.
 	Shares bool
 }
 
@@ -105,7 +108,7 @@ type Step struct {
 	Note string
 }
 
-// Handshake is the dialogue of a replica with a primary, up to the primary's verdict.
+// Handshake is the dialogue of a replica with a primary, up to the primary's reply to PSYNC.
 type Handshake struct {
 	who   Introduction
 	hello []byte

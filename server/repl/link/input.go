@@ -16,12 +16,13 @@ type input struct {
 	buf  []byte
 	// start and end delimit the bytes of buf that have been read but not consumed.
 	start, end int
-	// giveBack returns buf to its lender if it is a loan (see Options.Lend). Otherwise it is nil.
+	// giveBack returns buf to its owner if it was borrowed through Options.Lend. Otherwise it is nil.
 	giveBack func()
-	// own is the buffer to switch back to when the loan ends.
+	// own is the buffer to switch back to when a borrowed one is given back.
 	own []byte
 
-	// unpacked decompresses between from and buf. It is nil unless the stream has turned out to be compressed.
+	// unpacked decompresses what is read from the field from, on its way into buf. It is nil unless the stream has turned
+	// out to be compressed.
 	unpacked *envelope.StreamReader
 }
 
@@ -41,7 +42,7 @@ func (in *input) fill(want int) error {
 		if size := held + max(held, bufferBytes); len(in.own) < size {
 			in.own = make([]byte, size)
 		}
-		in.move(in.own, nil) // End the loan: its command has run, or has outgrown it.
+		in.move(in.own, nil) // Give back the borrowed buffer: its command has run, or outgrown it.
 	}
 	if in.end > 0 && in.end == len(in.buf) && len(in.buf) < bufferBusy {
 		in.move(make([]byte, 2*len(in.buf)), nil)
@@ -62,7 +63,8 @@ func (in *input) fill(want int) error {
 	return in.read()
 }
 
-// move copies the unread bytes to the start of into, which becomes the buffer. giveBack is non-nil if into is a loan.
+// move copies the unread bytes to the start of into, which becomes the buffer. If into is borrowed (Options.Lend),
+// giveBack returns it; otherwise giveBack is nil.
 func (in *input) move(into []byte, giveBack func()) {
 	if giveBack == nil {
 		in.own = nil

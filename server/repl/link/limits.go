@@ -18,8 +18,8 @@ const (
 	batchMax = 1024
 	// lifePeriod is the interval between keepalives or acknowledgements, and between checks for a silent primary.
 	lifePeriod = time.Second
-	// catchUpMax is how long a periodic acknowledgement waits for the stream to be executed, catchUpPoll how often it
-	// checks.
+	// catchUpMax is how long a periodic acknowledgement waits for the received commands to be executed. catchUpPoll is how
+	// often it checks.
 	catchUpMax  = lifePeriod / 2
 	catchUpPoll = 5 * time.Millisecond
 	// ReserveBlock is the block size of the reserve, the buffer for the stream during a dual-channel sync. The reserve may

@@ -68,7 +68,8 @@ type Link struct {
 	// second is the snapshot connection of a dual-channel sync, or nil.
 	second  atomic.Pointer[wire]
 	payload *Payload
-	// filling buffers the stream in reserve during a dual-channel sync. It is nil for any other sync.
+	// filling reads the replication stream into l.reserve while a dual-channel sync loads its snapshot. It is nil for any
+	// other sync.
 	filling *filling
 	reserve reserve
 	offer   Offer
@@ -88,15 +89,16 @@ type Link struct {
 	urgent  chan struct{}
 	helpers sync.WaitGroup
 
-	run atomic.Pointer[string] // see Introduce
+	// run is the run id that [Link.Introduce] has scheduled to be sent to the primary.
+	run atomic.Pointer[string]
 }
 
 // The phases of the main connection, which determine who may write to it.
 const (
 	phaseDialogue  int32 = iota // Only the caller writes, for the handshake.
-	phaseCopy                   // Only the dialogue of a dual-channel sync writes, to ask for the stream.
-	phaseLoading                // Link.keep also writes keepalives.
-	phaseStreaming              // Link.keep writes acknowledgements.
+	phaseCopy                   // Only a dual-channel sync's handshake writes, to ask for the stream.
+	phaseLoading                // Link.keep, the background goroutine, also writes keepalives.
+	phaseStreaming              // Link.keep, the background goroutine, writes acknowledgements.
 )
 
 // Dial connects to a primary. The end of ctx ends the link at once.
@@ -228,7 +230,7 @@ func (l *Link) Ask(who Introduction) (Answer, error) {
 	return a, l.cause(err)
 }
 
-// Offer is what the primary has said about its users during Ask.
+// Offer is what the primary said during Ask about replicating its ACL users.
 func (l *Link) Offer() Offer { return l.offer }
 
 // IsRedis reports whether the primary has answered Ask as a Redis does.

@@ -24,7 +24,7 @@ type follower struct {
 	timeout time.Duration
 	// slow is how long loading the snapshot takes.
 	slow time.Duration
-	// room is the limit of the reserve, in bytes.
+	// room is how many bytes of the stream may be buffered while the snapshot of a dual-channel sync loads.
 	room int64
 
 	limits link.Limits

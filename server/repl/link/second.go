@@ -27,22 +27,24 @@ func NewSecond(who Introduction) *Handshake {
 	return h
 }
 
-// NewPairing begins the dialogue on the main connection that names the second connection's client id, so that the
-// primary finds the stream that it has reserved.
+// NewPairing begins a dual-channel sync's handshake on the main connection. It sends the second connection's client id,
+// under which the primary has reserved the replication stream for this replica.
 func NewPairing(place Answer) *Handshake {
 	h := &Handshake{}
 	h.hello = h.ask(nil, askPairing, "REPLCONF", "set-rdb-client-id", place.clientID)
 	return h
 }
 
-// NewStream begins the dialogue that sends PSYNC for the snapshot's offset, once the connections are paired.
+// NewStream begins the last handshake of a dual-channel sync, which sends PSYNC for the snapshot's offset once the
+// primary has paired the two connections.
 func NewStream(place Answer) *Handshake {
 	h := &Handshake{who: Introduction{ID: place.ID, Offset: place.Offset}}
 	h.hello = h.psync()
 	return h
 }
 
-// dual handles a reply line in the dialogues of NewSecond and NewPairing. NewStream's is an ordinary reply to PSYNC.
+// dual handles a reply line in the handshakes begun by NewSecond and NewPairing. The one begun by NewStream gets an
+// ordinary reply to PSYNC, which is handled elsewhere.
 func (h *Handshake) dual(q question, line string) (Step, error) {
 	switch {
 	case strings.HasPrefix(line, "-"):

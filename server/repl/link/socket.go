@@ -12,12 +12,12 @@ import (
 	"valkey/internal/sockets"
 )
 
-// socket is a TCP connection whose end other goroutines can detect before its reader does. Otherwise a client that has
-// seen a primary drop its replicas could still be told by one of them that its link is up, until the reader is next
+// socket is a TCP connection whose closing other goroutines can detect before its reader does. Otherwise a client that
+// has seen a primary drop its replicas could still be told by a replica that its link is up, until the reader is next
 // scheduled.
 type socket struct {
 	*net.TCPConn
-	// quiet is the same connection, wrapped for writes; see Write.
+	// quiet is the same connection, wrapped so that writes do not wake the Go runtime's monitor thread; see Write.
 	quiet net.Conn
 	raw   syscall.RawConn
 	state atomic.Int32
@@ -26,11 +26,11 @@ type socket struct {
 	// done is the value of taken when the reader last came for more, having processed all those bytes.
 	done atomic.Int64
 
-	// gathering makes Read return only what has already arrived, because the reader has data to execute. It belongs to the
-	// reader.
+	// gathering makes Read return only what has already arrived, because the reader has data to execute. Only the reading
+	// goroutine uses the field.
 	gathering bool
-	// waited is set if the reader has found the socket empty since Link.Next last cleared it. It belongs to the reader
-	// too.
+	// waited is set if the reader has found the socket empty since Link.Next last cleared the flag. Only the reading
+	// goroutine uses it.
 	waited bool
 }
 
@@ -49,8 +49,8 @@ func newSocket(c *net.TCPConn) (*socket, error) {
 	return &socket{TCPConn: c, quiet: sockets.Quiet(c), raw: raw}, nil
 }
 
-// Write implements net.Conn, without waking the Go runtime's monitor thread: a strict replica writes an acknowledgement
-// for every batch.
+// Write implements net.Conn. It avoids waking the Go runtime's monitor thread (sysmon), which would be costly, since a
+// replica in strict mode writes an acknowledgement for every batch.
 func (s *socket) Write(b []byte) (n int, err error) { return s.quiet.Write(b) }
 
 // Read implements net.Conn, and keeps the reader's state and counters current.
@@ -91,8 +91,8 @@ func (s *socket) Read(b []byte) (n int, err error) {
 	return n, nil
 }
 
-// readArrived is Read without blocking; the reader stays busy. Its only error is EAGAIN, which TLS treats as temporary.
-// If the connection has ended, the next ordinary Read finds that out.
+// readArrived is Read without blocking; the state stays readerBusy. Its only error is EAGAIN, which TLS treats as
+// temporary. If the connection has ended, the next ordinary Read finds that out.
 func (s *socket) readArrived(b []byte) (n int, err error) {
 	var failed unix.Errno
 	err = s.raw.Control(func(fd uintptr) { n, failed = sockets.Read(int32(fd), b[:min(len(b), sockets.StepMax)]) })

@@ -15,7 +15,7 @@ type wire struct {
 	// socket is conn, or the connection below its TLS. It is nil if that is not TCP.
 	socket *socket
 	in     input
-	// heardMs points to Link.heardMs.
+	// heardMs points to Link.heardMs, the time at which bytes last arrived from the primary.
 	heardMs *atomic.Int64
 	// waitsMs is when the pending read began, as a clock.Instant, or 0 if no read is pending.
 	waitsMs atomic.Int64
