@@ -2,22 +2,26 @@ package replica
 
 import "valkey/server/repl"
 
-// Sessions is the table in which a replica stores the receipts of its primary's kept sessions.
+// Sessions is the table in which a replica stores receipts: its primary's records of which requests have run, for the
+// client sessions that survive a failover.
 type Sessions interface {
-	// HasTable reports whether the server holds receipts, and so could answer for the sessions of its last primary.
+	// HasTable reports whether the server holds receipts (records of which session requests have run), and so could
+	// recover the sessions of its last primary.
 	HasTable() bool
-	// TakeAside handles an aside message, in which the primary sends receipts between two commands of its stream.
+	// TakeAside handles an aside message: one that the primary sends between two commands of its stream, and that carries
+	// receipts (records of which session requests have run).
 	TakeAside(message []byte)
-	// BeginForeign is called before the first command of a stream that has brought no aside message. WriteForeign is
-	// called before each write of such a stream.
+	// BeginForeign is called before the first command of a replication stream that has brought no receipts (records of
+	// which session requests have run). WriteForeign is called before each write of such a stream.
 	BeginForeign()
 	WriteForeign()
 }
 
-// isAside reports whether argv is an aside message, which does not count towards the replication offset.
+// isAside reports whether argv is an aside message: one that carries session receipts between the commands of the
+// stream, and does not count towards the replication offset.
 func isAside(argv [][]byte) bool { return len(argv) == 2 && string(argv[0]) == repl.AsideCommand }
 
-// receipting says whether a link's stream comes with receipts.
+// receipting says whether a replication stream comes with receipts: records of which session requests have run.
 type receipting uint8
 
 const (
@@ -26,7 +30,8 @@ const (
 	receiptsCome
 )
 
-// noteForeign tells Sessions that a command is about to run from a stream that has brought no receipts.
+// noteForeign tells Sessions that a command is about to run from a stream that has brought no receipts (records of
+// which session requests have run).
 func (f *primaryLink) noteForeign(isWrite bool) {
 	if f.receipts == receiptsUnknown {
 		f.receipts = receiptsMissing

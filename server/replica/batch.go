@@ -14,23 +14,24 @@ import (
 const (
 	// gatheredBytesMax is how much of the stream may accumulate before it is written to the AOF.
 	gatheredBytesMax = 256 << 10
-	// unseenWorkMax is how long a link may work without a wait before it wakes a loop. That also wakes the runtime's
-	// monitor thread, without which a busy link would keep clients waiting; see package sockets.
+	// unseenWorkMax is how long the link to the primary may work without a wait before it wakes an event loop. That also
+	// wakes the Go runtime's monitor thread, without which a busy link would keep clients waiting; see package sockets.
 	unseenWorkMax = 2 * time.Millisecond
 )
 
-// gathered tracks the work that a link's batches have deferred. It belongs to the link's goroutine, except for
+// gathered tracks the work that a link's batches have deferred. Only the link's goroutine uses it, except for the field
 // unwritten.
 type gathered struct {
 	// offset is the replication offset up to which the link has written the stream to the AOF.
 	offset int64
-	// work is the time spent in batches since the link last waited or woke a loop.
+	// work is the time spent executing batches since the link to the primary last waited, or woke an event loop.
 	work time.Duration
 	// unwritten is set if the latest batch was allowed to defer its AOF write.
 	unwritten atomic.Bool
 }
 
-// batch is like locked, but for executing the stream: it avoids waking a loop, and may defer the AOF write.
+// batch runs do under the engine lock, like [primaryLink.locked], but is tuned for executing the replication stream: it
+// avoids waking an event loop, and may defer the AOF write.
 func (f *primaryLink) batch(do func() error) error {
 	r, g := f.r, &f.gathered
 	r.Storage.Lock(false)

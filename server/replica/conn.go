@@ -14,16 +14,16 @@ import (
 type primaryConn struct {
 	conn   net.Conn
 	client *session.Client
-	// wake is primaryLink.wake.
+	// wake is the same channel as primaryLink.wake. It signals that the primary's blocked client may continue.
 	wake chan struct{}
-	// ahead points to primaryLink.ahead.
+	// ahead points to primaryLink.ahead, the number of bytes received from the primary but not yet processed.
 	ahead *int64
 	// killed is called as soon as the link is closed locally, which its goroutine may notice much later.
 	killed func()
 }
 
-// Notify wakes the link's goroutine if it waits for a blocked command. If the client has been killed, it closes the
-// connection.
+// Notify wakes the replication link's goroutine if it waits for a blocked command. If the client has been killed, it
+// closes the connection.
 func (c *primaryConn) Notify() {
 	if c.client.CloseASAP {
 		_ = c.conn.Close() // The link's next read fails, which ends it.

@@ -48,27 +48,27 @@ type primaryLink struct {
 	answer link.Answer
 	// copyBytes is the size of the snapshot being received, or 0 if it is unknown.
 	copyBytes int64
-	// copied counts the bytes of that snapshot received so far.
+	// copied counts the bytes of the full sync's snapshot received so far.
 	copied atomic.Int64
 	// discards is how many bytes of this server's history the snapshot lacks.
 	discards int64
 	// accepted is set once the snapshot's header has passed examine, so that it will replace the data.
 	accepted bool
-	// leftMs is when the core last refused the primary's answer or snapshot.
+	// leftMs is when the replica's rules (package core) last refused the primary's PSYNC reply or snapshot.
 	leftMs clock.Instant
 
 	// client executes the stream. It is nil while there is no stream.
 	client *session.Client
 	// down is set when the latest stream has ended, at Replica.downMs.
 	down bool
-	// ahead is the number of bytes received but not yet added to the history.
+	// ahead is the number of bytes received from the primary but not yet added to this server's replication history.
 	ahead int64
-	// held holds the executed bytes of a transaction whose EXEC has not come yet. They are part of ahead.
+	// held holds the executed bytes of a transaction whose EXEC has not come yet. They are counted in the field ahead.
 	held []byte
 	// waited is set if the next command was blocked by a pause or a long task. The engine runs it when the wait ends, so
 	// it must not be executed again.
 	waited bool
-	// idle is the number of bytes at the end of the history that change no data, such as PINGs.
+	// idle is the number of bytes at the end of the replication history that change no data, such as PINGs.
 	idle      int64
 	ackWanted bool
 	// fileWanted is the offset of the last REPLCONF GETACK, to acknowledge again once the AOF has reached it; 0 for none.
@@ -317,7 +317,8 @@ func (f *primaryLink) leave() {
 	_ = f.disconnect(nil) // Its error could only end the connection, which is over already.
 }
 
-// noteDown records when the stream has ended, and announces it. Further calls for the same stream do nothing.
+// noteDown records the time at which the replication stream ended, and tells the engine's observers. Further calls for
+// the same stream do nothing.
 func (f *primaryLink) noteDown() {
 	if !f.down {
 		f.down, f.r.downMs = true, f.r.Engine.Now()
@@ -339,7 +340,8 @@ func (f *primaryLink) disconnect(err error) error {
 	if cl := f.client; cl != nil {
 		f.client, lost.Followed = nil, true
 		r.lastCommand = cl.LastCommand
-		if f.waited && cl.Block == nil { // A blocked command has run, but is not counted in the offset.
+		// A blocked command has run but is not counted in the offset, so resuming would repeat it.
+		if f.waited && cl.Block == nil {
 			lost.Corrupt, lost.MayReturn = true, false
 			r.history.Renew()
 		}

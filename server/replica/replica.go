@@ -44,11 +44,12 @@ type Options struct {
 	Users    Users
 }
 
-// Strict is the part of strict mode that a replica calls.
+// Strict holds the hooks through which a replica takes part in strict mode (replication that loses no acknowledged
+// write).
 type Strict interface {
 	// Grant is called when the replica has executed something from its primary. It returns the run id with which to
-	// acknowledge that as a member of an in-sync set, or "" for no such acknowledgement, and the lease that the
-	// acknowledgement grants.
+	// acknowledge that progress as a member of an in-sync set, and the lease that this acknowledgement grants the primary.
+	// run is "" if no such acknowledgement is to be sent.
 	Grant(from *link.Link) (run string, lease time.Duration)
 	// Unlinked is called when the connection to the primary has ended.
 	Unlinked()
@@ -79,7 +80,8 @@ type Replica struct {
 	downMs clock.Instant
 	// discarded is the total bytes of history that full syncs have discarded; see noteDiscarded.
 	discarded int64
-	// reservePeak is the peak size of the dual-channel buffer on an earlier connection.
+	// reservePeak is the peak size, on an earlier connection, of the buffer that holds the replication stream during a
+	// dual-channel sync.
 	reservePeak int64
 	// lastSyncMs is the duration of the latest full sync. It is reset to -1 when a primary becomes a replica.
 	lastSyncMs int64
@@ -128,8 +130,8 @@ func (r *Replica) Follow(address configs.HostPort, handover func(accepted bool))
 	r.primary = f
 }
 
-// Begin connects to the primary.
-// Wait waits for this goroutine, which ends with the link's ctx.
+// Begin starts the goroutine that connects to the primary. That goroutine ends with the link's ctx, and [Replica.Wait]
+// waits for it.
 func (r *Replica) Begin() { r.running.Go(r.primary.run) }
 
 // Detach ends the stream from the primary, and reconnects after pause. The replication offset does not change in
@@ -150,8 +152,8 @@ func (r *Replica) Detach(pause time.Duration) {
 	})
 }
 
-// BeginLoaded is Begin for startup, once the server has loaded its data. If that data came from this primary, it stays
-// protected against a primary that has lost its own, as before the restart.
+// BeginLoaded is like Begin, for use at startup once the server has loaded its data. If that data came from the same
+// primary, the replica refuses a full sync that would lose it, as it did before the restart.
 func (r *Replica) BeginLoaded() {
 	f, from := r.primary, r.history.Source()
 	f.core = core.New(f.name(), r.history.Active())
@@ -161,8 +163,8 @@ func (r *Replica) BeginLoaded() {
 	r.Begin()
 }
 
-// Readdress is Follow and Begin for the same primary at a new address. The data stays protected against a full sync
-// from a primary that has lost its own.
+// Readdress is like Follow and then Begin, for the same primary at a new address. The replica still refuses a full sync
+// if that primary has lost its data.
 func (r *Replica) Readdress(address configs.HostPort) {
 	old := r.primary
 	r.Follow(address, nil)
@@ -218,7 +220,7 @@ func (r *Replica) SendAck() {
 	}
 }
 
-// Acknowledge tells the primary soon what has been executed.
+// Acknowledge asks the replication link to send the primary an acknowledgement of the executed offset soon.
 func (r *Replica) Acknowledge() {
 	if f := r.primary; f != nil && f.client != nil {
 		f.link.Acknowledge()
@@ -238,7 +240,8 @@ func (r *Replica) CopyVerdict() (accepted bool, refusedMs clock.Instant) {
 	return f.accepted, 0
 }
 
-// Introduce tells the primary that the replica has entered strict mode. A link that is made later says so by itself.
+// Introduce tells the primary that the replica has entered strict mode. A replication link that is opened later
+// announces that without this call.
 func (r *Replica) Introduce(run string) {
 	if f := r.primary; f != nil && f.link != nil {
 		f.link.Introduce(run)

@@ -29,7 +29,8 @@ func (f *primaryLink) begin(l *link.Link) error {
 		cl.User, cl.Authenticated = nil, true // The primary's commands bypass ACLs.
 		cl.DB, cl.LastCommand = max(r.history.DB(), 0), r.lastCommand
 		f.client = cl
-		e.FromRedis = e.FromRedis || l.IsRedis() // After a partial resync, no snapshot shows that the primary is Redis.
+		// A partial resync has no snapshot from which to learn that the primary is Redis, so ask the link.
+		e.FromRedis = e.FromRedis || l.IsRedis()
 		offer := l.Offer()
 		r.Users.Linked(offer.Key, offer.Shares)
 		f.live, f.awaitsUsers = false, offer.Shares && r.Config.ReplicateAcl
@@ -57,7 +58,8 @@ func (f *primaryLink) noteApplied() {
 	}
 }
 
-// noteSource records in the history which primary the stream comes from, and when it last arrived.
+// noteSource records in the replication history which primary the stream comes from, and when data last arrived from
+// it.
 func (f *primaryLink) noteSource() {
 	f.r.history.SetSource(repl.Source{Primary: f.fingerprint, Heard: f.r.Engine.Wall().Seconds(), Idle: f.idle})
 }
@@ -124,7 +126,7 @@ func (f *primaryLink) executeCommands(l *link.Link, b *link.Batch) error {
 			return err
 		}
 		if ack {
-			l.Acknowledge() // Only now, after batch has committed the AOF.
+			l.Acknowledge() // Acknowledge only now that f.batch has committed the AOF.
 		}
 		if blocked {
 			if err := f.waitForClient(); err != nil {
@@ -171,7 +173,7 @@ func (f *primaryLink) syncAck() syncAck {
 	}
 	v := syncAck{offset: f.r.history.Offset(), synced: f.r.Storage.KeepsAll()}
 	v.run, v.lease = f.r.Strict.Grant(f.link)
-	if v.synced && f.r.Storage.Durable() < 0 { // The AOF is still waiting for its first base.
+	if v.synced && f.r.Storage.Durable() < 0 { // The AOF is still waiting for its first base file.
 		v.offset = 0
 	}
 	return v
@@ -191,8 +193,8 @@ func (f *primaryLink) sendSyncAck(l *link.Link, v syncAck) error {
 // holdMax is how long the stream may hold the engine lock at a time.
 const holdMax = 300 * time.Microsecond
 
-// holdAll runs cmds for about holdMax, and handles the aside messages (receipts) among them. It returns how many of
-// cmds it has consumed, and their size in bytes.
+// holdAll runs cmds for about holdMax, and handles the ASIDE messages among them, which record the session requests
+// that have run. It returns how many of cmds it has consumed, and their size in bytes.
 func (f *primaryLink) holdAll(cmds []link.Command, raw []byte) (n, size int) {
 	e := f.r.Engine
 	start := e.Front.Monotonic()
@@ -213,9 +215,9 @@ func (f *primaryLink) holdAll(cmds []link.Command, raw []byte) (n, size int) {
 	}
 }
 
-// hold runs cmds up to the next aside message, or until holdMax after start, and appends their bytes to the history. It
-// returns their number and size. A command that blocks is not included: the engine runs it when the wait is over, and a
-// later call counts it.
+// hold runs cmds during one hold of the engine lock: up to the next ASIDE message, or until holdMax after start. It
+// appends their bytes to the replication history, and returns their number and size. A command that blocks is not
+// included: the engine runs it when the wait is over, and a later call counts it.
 func (f *primaryLink) hold(cmds []link.Command, raw []byte, start int64) (n, size int) {
 	e, cl := f.r.Engine, f.client
 	whole := 0 // whole is the length of the prefix of raw that ends outside a transaction.

@@ -38,8 +38,8 @@ type Own struct {
 	Keep time.Duration
 	// Strict is set in strict mode.
 	Strict bool
-	// Promised is set in strict mode if the data has an in-sync set's record. Strict mode then protects the data, without
-	// a time limit or heuristics, and Keep does not apply.
+	// Promised is set in strict mode if the data records an in-sync set. Strict mode then decides whether a full sync may
+	// replace the data, without a time limit or heuristics, and the field Keep does not apply.
 	Promised bool
 }
 
@@ -55,13 +55,14 @@ type Replica struct {
 	// copy is the position of the full sync in progress.
 	copy  Position
 	tried time.Duration
-	// copyAt is when the primary announced that full sync.
+	// copyAt is when the primary announced the latest full sync.
 	copyAt time.Duration
 	guard  lossGuard
 
-	mayReturn bool // see Lost.MayReturn
+	// mayReturn says that the replica may resume the stream if the pending full sync fails; see Lost.MayReturn.
+	mayReturn bool
 
-	// failed is set if a full sync, or the stream after it, has failed since a stream last ended without a fault.
+	// failed is set when a full sync, or the stream after it, fails. It is cleared when a stream ends without a fault.
 	failed bool
 	// brief counts the consecutive streams that ended within retryRefused of their connection attempt. In strict mode,
 	// failed handshakes count too.
@@ -79,8 +80,8 @@ func New(primary string, resumes bool) *Replica {
 	return &Replica{primary: primary, state: Connect, resumes: resumes}
 }
 
-// Restarted is New for the primary from which the server got its data before a restart. The lossGuard protects that
-// data from the start.
+// Restarted is like New, for a server that has restarted with data from this same primary. From the start, it refuses a
+// full sync that would lose that data; see lossGuard.
 func Restarted(primary string) *Replica {
 	r := New(primary, true)
 	r.guard.followed = true
@@ -93,7 +94,8 @@ func (r *Replica) State() State { return r.state }
 // Resumes reports whether the replica may ask for a partial resync. Otherwise it needs a full sync.
 func (r *Replica) Resumes() bool { return r.resumes }
 
-// Returns reports whether the next connection resumes the stream because a repairing full sync has failed.
+// Returns reports whether the replica is going back to its primary's stream, with the data it has, because a full sync
+// that was meant to repair that data has failed.
 func (r *Replica) Returns() bool { return r.mayReturn && r.resumes }
 
 // CopyAt returns when the primary announced the latest full sync.
@@ -178,8 +180,8 @@ const (
 	retryServed  = 20 * time.Millisecond
 )
 
-// briefMax is how many streams in a row may end at once before that counts as a refusal, as when the primary takes no
-// acknowledgements from the replica's user.
+// briefMax is how many replication streams in a row may end right after they began before that counts as a refusal, as
+// when the primary takes no acknowledgements from the replica's user.
 const briefMax = 20
 
 // urgentTries is how many failed handshakes in a row are retried at once in strict mode, where writes wait for the

@@ -14,7 +14,7 @@ type (
 	// Answered says that the primary has replied to PSYNC.
 	Answered struct {
 		Verdict Verdict
-		// Place is the position of the snapshot. With GoOn only its ID is used.
+		// Place is the position of the snapshot in the replication stream. For a partial resync (GoOn) only its ID is used.
 		Place Position
 	}
 	// Opened says that the header of the snapshot has been read, and what that tells about the primary.
@@ -49,7 +49,8 @@ type (
 		Followed bool
 		// Corrupt is set if the stream was malformed, or the data may not match the offset, so that a full sync is needed.
 		Corrupt bool
-		// MayReturn is set if that full sync is only a repair, so that the stream can be resumed if it fails.
+		// MayReturn is set if the full sync that Corrupt calls for is only a repair, so that the stream can be resumed if the
+		// sync fails.
 		MayReturn bool
 		// Silent is set if the primary has timed out.
 		Silent bool
@@ -76,7 +77,7 @@ const (
 	OldCopy                 // A full sync by SYNC, from a primary that counts no offsets.
 )
 
-// Action is an output of [Replica.Step]. The shell carries the actions out in order.
+// Action is an output of [Replica.Step]. The caller carries the actions out in order.
 type Action interface{ action() }
 
 type (

@@ -25,7 +25,8 @@ type lossGuard struct {
 
 const reborn = "the primary lost data that this replica has"
 
-// doubts reports whether the snapshot at p must have its header checked before it may replace the data.
+// doubts reports whether the primary's snapshot, taken at replication position p, must have its header checked before
+// it may replace this replica's data.
 func (r *Replica) doubts(p Position) bool {
 	own := &r.own
 	return r.guard.followed && p.Offset >= 0 && p.ID != own.ID && p.ID != own.Second && !own.Empty &&
@@ -43,7 +44,7 @@ func (r *Replica) KeepsFor(own Own, now time.Duration) time.Duration {
 	return max(own.Keep-(now-r.guard.since), 0)
 }
 
-// Refuses reports whether a full sync has been refused since the last stream.
+// Refuses reports whether a full sync has been refused since this replica last followed the primary's stream.
 func (r *Replica) Refuses() bool { return r.guard.refused }
 
 // refusedBefore reports whether the snapshot at p can be refused unread, because its replication id was refused before.
@@ -56,8 +57,8 @@ func (r *Replica) refusedBefore(p Position) bool {
 	return g.refused && p.ID == g.lost && r.doubts(p) && (g.older || p.Offset < r.own.Offset || r.own.unwritten())
 }
 
-// unwritten reports whether the history contains no write. All data then predates it, and no other history can be
-// shorter.
+// unwritten reports whether this server's replication history contains no write. All its data then predates that
+// history, and no other history can be shorter.
 func (o *Own) unwritten() bool { return o.Offset == o.Idle }
 
 // opened decides from the snapshot's header whether it may replace the data. This is the last chance to refuse.
@@ -66,19 +67,22 @@ func (r *Replica) opened(ev Opened) {
 	if ev.SecondID == r.own.ID && ev.SecondOffset > 0 {
 		beyond = r.own.Offset - (ev.SecondOffset - 1)
 	}
-	// Idle bytes are no loss: a stopping primary may send a GETACK that its RDB file does not cover.
+	// Losing only Idle bytes, which change no data, is harmless: a stopping primary may send a GETACK that its RDB file
+	// does not include.
 	if beyond <= r.own.Idle {
 		beyond = 0
 	}
-	// The sentinels have compared the servers' data, and writes are waiting for this replica.
+	// A strict replica need not doubt a primary that has an in-sync set: the sentinels have compared the servers' data,
+	// and writes are waiting for this replica.
 	chosen := r.own.Strict && ev.HasSet
 	if r.doubts(r.copy) && !chosen {
 		if ev.Broken {
 			r.do(Leave{Why: "the copy ends within its header"})
 			return
 		}
-		// Compare the times: a primary also forgets its history after a long time without replicas, but a file that it saves
-		// then is newer than our data.
+		// seeded says that the primary started from a file without a replication id that is no newer than our data. The times
+		// matter: a primary also forgets its id after a long time without replicas, but a file that it saves then is newer
+		// than our data.
 		seeded := ev.Unplaced > 0 && ev.Unplaced <= r.own.Heard
 		shorter := r.copy.Offset < r.own.Offset-r.own.Idle
 		if (ev.Lost || seeded) && shorter || ev.Empty && r.own.unwritten() || beyond > 0 {

@@ -5,13 +5,14 @@ import "time"
 // Repairs paces the full syncs that a replica takes because a command of its primary has failed on it. The first one is
 // due at once. If the failure keeps coming back, they get rarer, as each costs the primary a snapshot.
 type Repairs struct {
-	// last is when the last repair began.
+	// last is when the last repair (a full sync after a failed command) began.
 	last time.Duration
-	// pause is the minimum time from last to the next repair. It is 0 before the first.
+	// pause is the minimum time between the starts of two repairs (full syncs after a failed command). It is 0 before the
+	// first repair.
 	pause time.Duration
 }
 
-// pauseRange is the first pause between two repairs, and the longest.
+// pauseRange holds the first and the longest pause between two repairs (full syncs after a failed command).
 type pauseRange struct{ first, longest time.Duration }
 
 var (
