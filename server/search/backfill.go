@@ -13,18 +13,20 @@ type backfill struct {
 	// passes is the number of passes that the database's shared scan (see sweep) must still finish before the index has
 	// every key.
 	passes int
-	// found holds the documents that the backfill has yet to read, such as those that the sweep found while the index's
-	// batch was full.
+	// found holds the documents that the backfill has yet to read, such as those that the key scan found while the index's
+	// batch of pending updates was full.
 	found queue
-	// slots lists the slots to walk once the sweep is over. The walk takes them from the end.
+	// slots lists the cluster slots to scan once the scan of the whole database is over, last slot first.
 	slots []int
-	// swept is true once the documents of the last entry of slots have been walked, so that its keys are next.
+	// swept is true once the already indexed documents of the current slot (the last in slots) have been visited. The
+	// slot's keys are scanned next.
 	swept  bool
 	cursor uint64
 
 	// keys is the number of keys to walk, as estimated when the work was added. Progress is measured against it.
 	keys int
-	// slotKeys is the part of keys that comes from walking slots. It counts their documents as well as their keys.
+	// slotKeys is the share of the estimate in keys that comes from scanning cluster slots. It counts those slots'
+	// documents as well as their keys.
 	slotKeys int
 	// scanned is the number of documents and keys that the walks of slots have visited so far.
 	scanned int
@@ -76,7 +78,7 @@ func (ix *Index) reread(slots []int) {
 	ix.registry.schedule(ix)
 }
 
-// advance scans the next hash table bucket of the sweep.
+// advance scans the next hash table bucket in the key scan that the database's new indexes share.
 func (c *catalog) advance(db *store.DB) {
 	c.sweep.cursor = db.Scan(c.sweep.cursor, c.swept)
 	if c.sweep.cursor != 0 {

@@ -16,7 +16,7 @@ import (
 // definitions are RESP-encoded commands: a SELECT and an FT.CREATE for each index. Aliases, word lists and version
 // stamps come after all indexes, because an older release stops reading at the first of them.
 
-// Definitions implements snapshot.IndexDefinitions.
+// Definitions returns the RESP-encoded commands that recreate the indexes. It implements snapshot.IndexDefinitions.
 func (r *Registry) Definitions() (commands []byte) {
 	if len(r.all) > 0 {
 		r.Counts.Saved.Add(1)
@@ -81,7 +81,7 @@ func (r *Registry) replaceAll(commands []byte) error {
 	}
 }
 
-// restore runs a stored command other than SELECT.
+// restore runs one of the commands in which a snapshot stores the index definitions. The caller handles SELECT.
 func (r *Registry) restore(db int, command string, args []string) error {
 	last := args[len(args)-1]
 	switch {

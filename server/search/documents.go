@@ -38,9 +38,11 @@ type document struct {
 	hash uint64
 	// digest is a hash of the indexed values as last read. A write that leaves it the same is not indexed again.
 	digest uint64
-	// first is the number of the batch that adds the document to the index, or 0 until the document has been read.
+	// first is the number of the indexing batch that adds the document to the index, or 0 until the document has been
+	// read.
 	first uint64
-	// last is the number of the batch that has the document's latest values. It is never less than first.
+	// last is the number of the indexing batch that has the document's latest values. It is never less than the field
+	// first.
 	last uint64
 	// deadline is the document's entry in documents.deadlines, or 0 if it has no deadline.
 	deadline mem.Ref

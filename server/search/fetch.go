@@ -63,7 +63,7 @@ func (r *run) fetchSlice(rows []Row, at int, whole bool) (next int, err error) {
 		}
 		size += len(row.SortKey)
 	}
-	if !ix.registry.server.Memory.CanAllocate(size) { // The next slice will probably need as much memory as this one.
+	if !ix.registry.server.Memory.CanAllocate(size) { // The next time slice will probably need as much again.
 		return at, ErrNoRoom
 	}
 	return at, nil
@@ -108,8 +108,9 @@ func (r *run) fill(row *Row, en store.Entry, nowMs clock.Wall) (size int) {
 	return size + len(row.Key) + lookupBytes*(len(r.load)+len(row.Values))
 }
 
-// rescore replaces a row's approximate distances, which come from packed vectors, with exact ones computed from the
-// key. It returns the bytes read. A vector that is no longer valid for its field has changed, so recheck deals with it.
+// rescore replaces a row's approximate distances, which come from vectors rounded to 16 bits, with exact ones computed
+// from the key. It returns the bytes read. A vector that is no longer valid for its field has changed, so recheck deals
+// with it.
 func (r *run) rescore(row *Row, en store.Entry) (size int) {
 	for i, approximate := range row.Distances {
 		f, n := r.Query.Measured(i)
@@ -148,7 +149,7 @@ func (r *run) recheck(rows []Row) error {
 	for _, h := range found.Hits {
 		matches[h.Doc] = true
 		for i := range q.Distances {
-			// For a packed field, rescore has already computed the exact distance.
+			// For a field indexed with 16-bit vectors, rescore has already computed the exact distance.
 			if f, _ := q.Measured(i); !plan.IsPacked(r.ix.Schema, f) {
 				rows[h.Doc].Distances[i] = found.Distance(i, h.Doc)
 			}

@@ -33,7 +33,7 @@ func (ix *Index) touch(key []byte, hash uint64) {
 		ix.registry.schedule(ix)
 	}
 	if ix.behind() {
-		ix.registry.server.States.Set(ix.registry.lagging, true) // Step clears the state once no index is behind.
+		ix.registry.server.States.Set(ix.registry.lagging, true) // Step clears this once no index is behind.
 	}
 }
 
@@ -94,7 +94,8 @@ func (ix *Index) refresh(d *document, en store.Entry) (exists bool) {
 	return true
 }
 
-// advance does a little of each kind of work, so that none starves another, and reports whether there was any.
+// advance does a little of each kind of work (changed keys, expired keys, backfill), so that none starves another. It
+// reports whether there was any.
 func (ix *Index) advance() (worked bool) {
 	if ix.dirty.len() > 0 {
 		// A queued document may be clean or gone, for example because a query has already read it.
@@ -130,8 +131,8 @@ const (
 	working
 )
 
-// step reads changed keys until none is left or over reports the end of the time slice. It then opens the turns of the
-// queries whose preceding changes have all been submitted to the worker.
+// step reads changed keys until none is left or the callback over reports the end of the time slice. It then releases
+// the waiting queries (see Turn) whose preceding changes have all been submitted to the worker.
 func (ix *Index) step(over func() bool) pace {
 	state := idle
 	for {

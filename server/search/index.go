@@ -20,26 +20,29 @@ type Index struct {
 	db       *store.DB
 	// selectors has one entry for each field of the schema, followed by one for its ScoreField if it has one.
 	selectors []selector
-	// paths is the dialect of JSON paths. It follows the name that the JSON module had when the index was created.
+	// paths is the dialect of JSON paths. It depends on the name under which the JSON module was loaded when the index was
+	// created.
 	paths  path.Reading
 	worker *worker
 	// readers bounds how many queries run at once. Each index has its own, so that slow queries hold up no other index.
 	readers pool
 
 	docs *documents
-	// held is the number of documents that the worker will have once it has applied every change read so far.
+	// held is the number of documents that the indexing worker will have once it has applied every key change collected so
+	// far.
 	held     int
 	dirty    queue
 	backfill backfill
 	// skips is true if the index leaves out keys that existed before it, because of SKIPINITIALSCAN.
 	skips bool
-	// filling collects the changes read since the last batch was submitted. It is never nil.
+	// filling collects the key changes read since the last batch was submitted to the indexing worker. It is never nil.
 	filling *plan.Batch
-	// sinceMs is the time at which the first change in filling was read.
+	// sinceMs is when the first key change was added to the batch in ix.filling.
 	sinceMs clock.Instant
-	// submitted is the number of batches given to the worker. Batches are numbered from 1, so filling is submitted+1.
+	// submitted is the number of batches given to the indexing worker. Batches are numbered from 1, so the one being
+	// filled has the number submitted+1.
 	submitted uint64
-	// turns holds the turns of the queries that are still waiting for earlier changes to be read.
+	// turns has a [Turn] for each query that is still waiting for earlier writes to be handed to the indexing worker.
 	turns []*Turn
 
 	// busy is true while the index is in Registry.busy.
@@ -91,12 +94,12 @@ func newIndex(r *Registry, db int, s *schema.Schema) (*Index, error) {
 // DB returns the number of the index's database.
 func (ix *Index) DB() int { return ix.db.ID() }
 
-// Len returns how many keys the index has, or is about to read.
+// Len returns how many keys the index has, including those that are still queued for indexing.
 func (ix *Index) Len() int { return ix.docs.byKey.Len() }
 
 // bytes returns the memory that the index takes. Deleted documents stop counting at once, at the average document size;
-// otherwise eviction would continue until the worker had caught up. Batches are few and short-lived, so they are not
-// counted and cause no eviction.
+// otherwise eviction would continue until the indexing worker had caught up. The batches queued for that worker are few
+// and short-lived, so they are not counted and cause no eviction.
 func (ix *Index) bytes() int {
 	u := ix.worker.usage.Load()
 	fields := u.bytes
@@ -113,7 +116,7 @@ type Progress struct {
 	Paused bool
 	// Done is the estimated share of the backfill that is complete, from 0 to 1. It is 1 only if no backfill is running.
 	Done float64
-	// Backlog is the number of changed keys that have yet to be read.
+	// Backlog is the number of changed keys that have yet to be read for indexing.
 	Backlog int
 }
 
@@ -131,7 +134,7 @@ func (ix *Index) Progress() Progress {
 // backfill are scanned too.
 const almostDone = 0.999
 
-// queue is a FIFO of the ids of documents that are waiting to be read.
+// queue is a FIFO of the ids of documents whose keys are waiting to be read for indexing.
 type queue struct {
 	numbers        []uint32
 	head           int

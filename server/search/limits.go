@@ -7,9 +7,9 @@ const (
 	// batch of commands, whose replies are waiting, they get half of that batch's run time instead: little after one GET,
 	// but enough to keep up with pipelines.
 	idleSlice = 8 * time.Microsecond
-	// crowdedSpan is the threshold for a busy event loop. If two batches of commands arrive within it, a backfill gets
-	// only the time slice after each batch. A loop that spun between such batches would take a processor from the worker
-	// or the clients.
+	// crowdedSpan is the threshold for a busy event loop. If two batches of commands arrive within it, a backfill runs
+	// only in the time slice after each batch, not while the loop is idle. Spinning between such batches would take a
+	// processor from the index worker or the clients.
 	crowdedSpan = 200 * time.Microsecond
 	// sliceSteps bounds the steps in one slice of work, in case the clock does not end the slice first.
 	sliceSteps = 4096
@@ -24,7 +24,7 @@ const (
 	// backlogMax is the number of dirty documents above which clients' writes to the index's keys are delayed.
 	backlogMax = 1 << 14
 
-	// loansPerTurn is the most waiting queries that the worker admits before its next change to the index.
+	// loansPerTurn is the most waiting queries that the worker lets read the index before it makes its next change to it.
 	loansPerTurn = 64
 
 	// linkingMax is the longest that the worker keeps queries waiting while it catches up on linking vectors into graphs,

@@ -11,9 +11,9 @@ import (
 const (
 	// documentCursor is followed by the next document id to visit.
 	documentCursor = 'd'
-	// keyspaceCursor is followed by the cursor of a database scan. It is used if a backfill is running when the walk
-	// begins, since the index then lacks documents. It is not used after SKIPINITIALSCAN, where it would also find the
-	// keys that the index has skipped.
+	// keyspaceCursor is followed by the cursor of a database scan. This kind of cursor is used if a backfill is running
+	// when the listing begins, since the index then lacks documents. It is not used after SKIPINITIALSCAN, where a scan
+	// would also find the keys that the index has skipped.
 	keyspaceCursor = 'k'
 )
 
@@ -52,8 +52,8 @@ func (ix *Index) Keys(cursor string) (keys [][]byte, next string) {
 	return keys, string(kind) + strconv.FormatUint(at, 10)
 }
 
-// lists reports whether queries can find en. Having a document is not enough, since a key that is left out for a
-// malformed value has a document too.
+// lists reports whether queries can find the key en. It is not enough that the index has a document for the key, since
+// a key that is left out for a malformed value has one too.
 func (ix *Index) lists(en store.Entry) bool {
 	r := ix.registry
 	if !en.Exists() || !ix.Schema.Covers(en.Key()) || !ix.holds(en, r.server.Store.Hash(en.Key())) {

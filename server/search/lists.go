@@ -15,13 +15,13 @@ const (
 	dictionaryScope = "dictionary"
 )
 
-// SynonymsSubject returns the subject of an index's synonyms.
+// SynonymsSubject returns the [Subject] that identifies an index's synonyms.
 func SynonymsSubject(index string) Subject { return Subject{index, synonymsScope} }
 
-// DictionarySubject returns the subject of a dictionary.
+// DictionarySubject returns the [Subject] that identifies the named dictionary.
 func DictionarySubject(name string) Subject { return Subject{name, dictionaryScope} }
 
-// IsList reports whether the subject is a list of words.
+// IsList reports whether s identifies a list of words: an index's synonyms, or a dictionary.
 func (s Subject) IsList() bool { return s.Scope == synonymsScope || s.Scope == dictionaryScope }
 
 // List returns the words of a list. The slice is never modified, so any goroutine may read it.

@@ -33,7 +33,8 @@ func newSelector(s *schema.Schema, name string, paths path.Reading) selector {
 	}
 	p := path.Compile(sel.raw, paths)
 	for _, other := range []path.Reading{path.AsValkey, path.AsRedis} {
-		if p.Err() != nil { // A definition must load under either name of the module.
+		// An index must load whether the module acts as RediSearch or as valkey-search, so try both path syntaxes.
+		if p.Err() != nil {
 			p = path.Compile(sel.raw, other)
 		}
 	}

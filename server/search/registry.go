@@ -26,7 +26,8 @@ type Registry struct {
 	server *engine.Parts
 	// indexed is set while any index exists.
 	indexed state.Set
-	// stamped is set when the first version stamp is recorded (see versions.go), and stays set.
+	// stamped is set once a change of a definition has been given a timestamp, as happens in a cluster (see versions.go).
+	// It stays set.
 	stamped state.Set
 	// lagging is set while an index may be so far behind that writes to its keys have to wait.
 	lagging state.Set
@@ -40,9 +41,10 @@ type Registry struct {
 
 	// lists holds the dictionaries and synonyms of each database. A list is never empty and never changed in place.
 	lists map[int]map[Subject][]string
-	// stamps holds the version stamps of each database's definitions, including tombstones. It is empty outside a cluster.
+	// stamps holds the time of the last change of each definition, by database, including dropped definitions
+	// (tombstones). It is empty outside a cluster.
 	stamps map[int]map[Subject]stamp
-	// digests caches the result of Digest for each database. A change of any version clears it.
+	// digests caches the result of Digest for each database. It is cleared when the version of any definition changes.
 	digests map[int]string
 
 	// bytes is the memory that the indexes took when each was last counted.
@@ -70,19 +72,20 @@ type Registry struct {
 
 // Counts holds the counters that INFO reports. Any goroutine may update them.
 type Counts struct {
-	// Waiting is the number of commands that are now waiting for their turn or for the reader semaphore.
+	// Waiting is the number of commands that are now waiting for an index to catch up (see [Turn]) or for the reader
+	// semaphore.
 	Waiting atomic.Int64
 	// Walked and Scanned count the KNN queries with a filter that were answered by a walk of the graph and by a scan.
 	Walked, Scanned atomic.Int64
-	// Saved counts the times that the definitions were taken for a snapshot while an index existed.
+	// Saved counts the snapshots for which index definitions were saved while at least one index existed.
 	Saved atomic.Int64
 	// Loaded counts the snapshots whose definitions were all accepted, and Refused those in which any was not. A snapshot
 	// without definitions counts as neither.
 	Loaded, Refused atomic.Int64
 }
 
-// Attach adds an empty registry to e. The caller must add a stepper that calls Step while one of the Indexed states is
-// set.
+// Attach adds an empty registry to e. The caller must add an engine.Stepper that calls Step while one of the states
+// from [Registry.Indexed] is set.
 func Attach(e *engine.Engine) *Registry {
 	r := &Registry{
 		server: &e.Parts, indexed: e.States.New(), stamped: e.States.New(), lagging: e.States.New(), dbs: map[int]*catalog{},
@@ -97,7 +100,8 @@ func Attach(e *engine.Engine) *Registry {
 	return r
 }
 
-// Indexed returns a set of engine states, at least one of which is set while any index or tombstone exists.
+// Indexed returns a set of engine states, at least one of which is set while any index, or the tombstone of a dropped
+// one, exists.
 func (r *Registry) Indexed() state.Set { return r.indexed | r.stamped }
 
 // All returns the indexes of all databases. The slice is valid until an index is created or dropped.

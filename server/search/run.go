@@ -33,7 +33,7 @@ type run struct {
 // scratches holds vector.Scratch values between queries.
 var scratches = sync.Pool{New: func() any { return new(vector.Scratch) }}
 
-// Search waits for the turn and answers a request.
+// Search waits until the index is ready for the command (see [Turn]), and answers req.
 func (t *Turn) Search(ctx context.Context, req *Request) (*Result, error) {
 	res := &Result{}
 	err := t.take(ctx, req, func(r *run) (err error) {
@@ -73,7 +73,8 @@ func (t *Turn) Stream(ctx context.Context, req *Request, use func(iter.Seq[Row])
 	})
 }
 
-// take waits for the turn to open, prepares a run of req, and calls work with it.
+// take waits until the index is ready for the command (see [Turn]), prepares the state for running req, and calls work
+// with it.
 func (t *Turn) take(ctx context.Context, req *Request, work func(*run) error) error {
 	leave, err := t.wait(ctx)
 	if err != nil {

@@ -9,21 +9,24 @@ import (
 	"valkey/server/search/plan"
 )
 
-// Turn is a command's position in the sequence of an index's changes, which lets the command see all earlier writes.
-// The turn opens once every change made before the command has been handed to the worker, and the backfill has ended.
+// Turn is a command's position in an index's queue of changes. Waiting for it lets the command see all earlier writes.
+// The wait ends (the turn opens) once every change made before the command has been handed to the indexing worker, and
+// the backfill of existing keys has ended.
 type Turn struct {
 	ix *Index
-	// hold runs a function under the engine lock. An inline turn has the lock already, so hold just calls the function.
+	// hold runs a function under the engine lock. With [Access.Inline] the caller has the lock already, so hold just calls
+	// the function.
 	hold func(func())
-	// pool is the index's reader semaphore. It is nil for an inline turn, which runs under the engine lock.
+	// pool is the index's reader semaphore. It is nil with [Access.Inline], where the read runs under the engine lock.
 	pool *pool
 
-	// nowMs is the Unix time at which the turn was taken. The turn waits until the keys and fields that had expired by
+	// nowMs is the Unix time at which the command began to wait. It waits until the keys and fields that had expired by
 	// then have been removed from the index.
 	nowMs clock.Wall
-	// pushed is Index.dirty.pushed as it was when the turn was taken. The turn waits until popped has reached it.
+	// pushed is how many changes had been queued (Index.dirty.pushed) when the command began to wait. It waits until that
+	// many have left the queue (Index.dirty.popped).
 	pushed uint64
-	// partial is true if the turn does not wait for a backfill.
+	// partial is true if the command does not wait for the backfill, the initial indexing of existing keys.
 	partial bool
 
 	opened chan struct{}
@@ -34,7 +37,7 @@ type Turn struct {
 	err      error
 }
 
-// Access says how a command waits for its turn.
+// Access says how a command waits for earlier writes to reach the index; see [Turn].
 type Access struct {
 	// Inline is for a command that cannot wait, such as one in a transaction. The pending indexing work and all later use
 	// of the turn then happen synchronously, under the engine lock.
@@ -82,7 +85,8 @@ func (ix *Index) Enter(a Access) *Turn {
 	return t
 }
 
-// admit opens a turn if it need not wait any longer, and reports whether it has.
+// admit ends the wait of the command t if the index has caught up with it, or with an error if the backfill is paused.
+// It reports whether the wait has ended.
 func (ix *Index) admit(t *Turn) bool {
 	incomplete := ix.backfill.active() && !t.partial
 	switch {
@@ -106,7 +110,7 @@ func (t *Turn) open(err error) {
 	close(t.opened)
 }
 
-// wait waits until the turn is open, and takes the index's reader semaphore.
+// wait waits until the index has received all changes that precede the command, and takes the index's reader semaphore.
 func (t *Turn) wait(ctx context.Context) (leave func(), err error) {
 	waiting := &t.ix.registry.Counts.Waiting
 	waiting.Add(1)
@@ -149,7 +153,8 @@ func (t *Turn) Report(ctx context.Context) (r Report, err error) {
 	return r, err
 }
 
-// Read waits for the turn and calls f with the per-field indexes, which f must not change or retain.
+// Read waits until the index reflects all earlier writes, and calls f with the per-field indexes, which f must not
+// change or retain.
 func (t *Turn) Read(ctx context.Context, f func(*plan.Fields)) error {
 	leave, err := t.wait(ctx)
 	if err != nil {

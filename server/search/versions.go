@@ -24,10 +24,10 @@ type Subject struct{ Name, Scope string }
 
 const aliasScope = "alias"
 
-// AliasSubject returns the subject of an alias.
+// AliasSubject returns the Subject that identifies an alias among the versioned definitions.
 func AliasSubject(alias string) Subject { return Subject{alias, aliasScope} }
 
-// IndexSubject returns the subject of an index.
+// IndexSubject returns the Subject that identifies an index among the versioned definitions.
 func IndexSubject(s *schema.Schema) Subject {
 	return Subject{s.Name, digestOf(slices.Sorted(slices.Values(s.Prefixes)))}
 }
@@ -43,7 +43,8 @@ func digestOf(words []string) string {
 	return hex.EncodeToString(sum[:sha256.Size/2])
 }
 
-// Version is the state of a subject after a change: its definition or a tombstone, and the time of the change.
+// Version is the state of an index, alias or word list after a change: its definition or a tombstone, and the time of
+// the change.
 type Version struct {
 	Subject
 	// Ms is the Unix time of the change.
@@ -54,10 +55,10 @@ type Version struct {
 	Words []string
 }
 
-// IsTombstone reports whether the subject was dropped.
+// IsTombstone reports whether v records that its index, alias or word list was dropped.
 func (v Version) IsTombstone() bool { return len(v.Words) == 0 }
 
-// Tombstone returns the earliest tombstone that supersedes v. Every node computes the same one.
+// Tombstone returns the earliest drop record that supersedes v. Every node computes the same one.
 func (v Version) Tombstone() Version { return Version{Subject: v.Subject, Ms: v.Ms} }
 
 // Supersedes reports whether v replaces o, another version of the same subject.
@@ -71,8 +72,9 @@ func (v Version) Supersedes(o Version) bool {
 	return slices.Compare(v.Words, o.Words) > 0
 }
 
-// Outranks reports whether index v keeps its name against o, an index of the same name with other prefixes. The older
-// one wins, as if the newer had been refused. An index without a stamp is a leftover, and loses to a stamped one.
+// Outranks reports whether index v wins a name conflict with o, an index of the same name with other prefixes. The
+// older one wins, as if the newer had been refused. An index without a timestamp is a leftover, and loses to one that
+// has one.
 func (v Version) Outranks(o Version) bool {
 	if (v.Ms == 0) != (o.Ms == 0) {
 		return o.Ms == 0
@@ -136,14 +138,15 @@ func (r *Registry) Version(db int, s Subject) (v Version, known bool) {
 	} else if ix := r.Named(db, s.Name); ix != nil && ix.subject == s {
 		v.Words = ix.Schema.Words
 	}
-	// A primary of a release without stamps has created the subject again, which must supersede the tombstone.
+	// A primary of a release without version timestamps has created the definition again, which must supersede the
+	// tombstone.
 	if st.tombstone && !v.IsTombstone() {
 		v.Ms++
 	}
 	return v, st.tombstone || !v.IsTombstone()
 }
 
-// Versions returns the versions of all subjects in db, oldest first.
+// Versions returns the versions of all indexes, aliases and word lists in db, oldest first.
 func (r *Registry) Versions(db int) (versions []Version) {
 	subjects := map[Subject]stamp{}
 	maps.Copy(subjects, r.stamps[db])
@@ -224,8 +227,8 @@ func (r *Registry) forgetTombstone(db int) {
 // StampCommand.
 const stampMark = "\x00stamp "
 
-// StampCommand returns the command that carries the stamp of v to replicas, snapshots and the AOF. A replica of a
-// release without stamps must be able to run it, so it looks like the drop of an index that does not exist.
+// StampCommand returns the command that carries the timestamp of v to replicas, snapshots and the AOF. A replica of a
+// release without these timestamps must be able to run it, so it looks like the drop of an index that does not exist.
 func StampCommand(v Version) []string {
 	return []string{"FT._SHARD", "DROP", fmt.Sprintf("%s%d %t %s %s", stampMark, v.Ms, v.IsTombstone(), v.Scope, v.Name)}
 }

@@ -17,33 +17,36 @@ import (
 // lock, so a command may wait for the worker while holding that lock.
 type worker struct {
 	fields *plan.Fields
-	// applied is the number of the last batch applied to fields. Like linking and documents, it belongs to the goroutine.
+	// applied is the number of the last batch applied to fields. Only the worker's goroutine uses it and the next two
+	// fields.
 	applied uint64
 	// linking is true while vectors may be waiting to be inserted into their graphs.
 	linking bool
-	// documents is Index.held as it was when the last applied batch was submitted.
+	// documents is the number of documents in the index as of the last applied batch (see Index.held).
 	documents int
-	// readers counts the queries that have fields on loan. Every change waits for it to reach zero.
+	// readers counts the queries that are reading the per-field indexes. Every change waits for it to reach zero.
 	readers sync.WaitGroup
 
 	batches chan delivery
 	// spare passes an applied batch, emptied, back to the index for reuse.
 	spare chan *plan.Batch
 	usage atomic.Pointer[usage]
-	// lentNs is the total time that queries have held fields since the last catchUp, which spends as long on linking.
+	// lentNs is the total time that queries have blocked the worker since the last catchUp, which spends as long on
+	// inserting vectors into graphs.
 	lentNs atomic.Int64
 	loans  chan loan
 	wake   chan struct{}
 	// quit is closed when the index is dropped.
 	quit chan struct{}
-	// ended is closed when the goroutine exits, after which no query can borrow fields.
+	// ended is closed when the goroutine exits, after which no query can read the per-field indexes.
 	ended chan struct{}
 
 	// alone is true if there is no goroutine. Callers then do its work, under the engine lock.
 	alone bool
 }
 
-// delivery is a batch for the worker, with the number of documents that the index has once the batch is applied.
+// delivery is a batch of document changes for the worker, with the number of documents that the index has once the
+// batch is applied.
 type delivery struct {
 	*plan.Batch
 	documents int
@@ -56,8 +59,8 @@ type usage struct {
 	splits           text.Splits
 }
 
-// loan is a query's request to read worker.fields once the already submitted batch with number batch has been applied.
-// The worker answers on granted with the number of the last batch applied.
+// loan is a query's request to read worker.fields once the changes up to number batch, which are already submitted,
+// have been applied. The worker answers on granted with the number of the last batch applied.
 type loan struct {
 	batch   uint64
 	granted chan uint64
@@ -160,7 +163,7 @@ func (w *worker) lendToWaiting() {
 
 func (w *worker) hasWork() bool { return w.linking || len(w.batches) > 0 }
 
-// step applies the oldest batch or, without one, inserts a vector into its graph.
+// step applies the oldest batch of document changes or, if there is none, inserts one vector into its graph.
 func (w *worker) step() {
 	w.readers.Wait()
 	if len(w.batches) > 0 {
@@ -171,9 +174,9 @@ func (w *worker) step() {
 	w.usage.Store(&usage{w.fields.Bytes(), w.documents, w.fields.Splits()})
 }
 
-// catchUp does one step, and then keeps linking vectors for as long as queries have held the fields since the last
-// call. Each query scans all unlinked vectors, so with only one step between two queries, building a graph would take
-// quadratic time.
+// catchUp does one step, and then keeps inserting vectors into their graphs for as long as queries have blocked the
+// worker since the last call. Each query scans all vectors that are not inserted yet, so with only one step between two
+// queries, building a graph would take quadratic time.
 func (w *worker) catchUp() {
 	w.step()
 	owed := min(time.Duration(w.lentNs.Swap(0)), linkingMax)
@@ -184,7 +187,7 @@ func (w *worker) catchUp() {
 
 func (w *worker) apply(b delivery) {
 	if !w.linking {
-		w.lentNs.Store(0) // No vectors were waiting, so the queries so far have delayed no linking.
+		w.lentNs.Store(0) // No vectors awaited insertion into a graph, so queries have delayed none.
 	}
 	w.fields.Apply(b.Batch)
 	w.applied++

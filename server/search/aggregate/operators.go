@@ -13,7 +13,7 @@ type grammar struct {
 	levels [][]operator
 	// fromRight is the index of the level that is right-associative, or -1 if none is.
 	fromRight int
-	// negated is the index of the level at which the operand of ! is parsed.
+	// negated is the precedence level, an index into levels, at which the operand of ! is parsed.
 	negated int
 }
 

@@ -13,7 +13,7 @@ type run struct {
 	// rowBytes is the part of bytes that expressions have allocated for the current row.
 	rowBytes int
 
-	// total is the number of rows that the counter stage has seen. It stays 0 without Source.Count.
+	// total is the number of rows that the counter stage has seen. It stays 0 unless Source.Count asks for the total.
 	total int
 	// random is the state of the splitmix generator that RANDOM_SAMPLE draws from.
 	random uint64

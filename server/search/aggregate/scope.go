@@ -34,7 +34,7 @@ type input struct {
 	numeric bool
 }
 
-// numberInput is a column that is filled from one of a document's Numbers.
+// numberInput is a column that is filled from Document.Numbers[index], a computed value such as a vector distance.
 type numberInput struct{ column, index int }
 
 // scope resolves names to columns while a pipeline is compiled. Each GROUPBY starts a new set of columns.
@@ -95,7 +95,7 @@ func (s *scope) find(name string) (int, error) {
 	return s.load(load{name: name})
 }
 
-// load fills a column from a field of the schema, a field of the hash, a JSON path, the key or one of the numbers.
+// load fills a column from a field of the schema, a field of the hash, a JSON path, the key or one of Source.Numbers.
 // Without AS, valkey-search names a field by its identifier.
 func (s *scope) load(l load) (int, error) {
 	p := s.pipeline

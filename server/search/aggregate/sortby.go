@@ -33,7 +33,7 @@ func takeSortBy(args *schema.Args) (s sortBy, err error) {
 	return s, err
 }
 
-// before returns s with its row limit derived from the later stages, unless MAX has set the limit.
+// before returns s with its row limit derived from the pipeline stages that follow it, unless MAX has set the limit.
 func (s sortBy) before(later []clause) sortBy {
 	if s.rows.n > 0 {
 		return s

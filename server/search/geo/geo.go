@@ -17,10 +17,10 @@ import (
 )
 
 const (
-	// bandsPerDegree makes a band 1.7 km high, so that the largest circle needs 11,000 tree seeks.
+	// bandsPerDegree makes a band of latitude 1.7 km high, so that the largest circle needs 11,000 tree seeks.
 	bandsPerDegree = 64
-	// bandScores is the difference between the tree scores of adjacent bands. It exceeds the 360 degrees of longitude, so
-	// bands do not overlap.
+	// bandScores is the difference between the tree scores of adjacent latitude bands. It exceeds the 360 degrees of
+	// longitude, so bands do not overlap.
 	bandScores = 512
 
 	pointBytes = 16
@@ -131,7 +131,8 @@ func (x *Index) Match(c Circle) *roaring.Bitmap {
 	return roaring.BitmapOf(docs...)
 }
 
-// appendRun appends to docs the document of each point in band, between the longitudes west and east, that lies in c.
+// appendRun appends to docs the document of each point that lies in the circle c, among the points of one latitude band
+// between the longitudes west and east.
 func (x *Index) appendRun(docs []uint32, c Circle, band int, west, east float64) []uint32 {
 	t := tree.At(x.arena, x.order)
 	from := tree.ScoreBound(scoreOf(band, west), false)

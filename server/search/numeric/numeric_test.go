@@ -10,7 +10,8 @@ import (
 	"valkey/store/mem"
 )
 
-// TestAgainstList asks for narrow ranges, which come from the tree, and for wide ones, which come from the column.
+// TestAgainstList compares range queries with a plain list. It tries narrow ranges, which the index reads from its
+// sorted tree, and wide ones, for which it scans all numbers.
 func TestAgainstList(t *testing.T) {
 	arena, err := mem.New(mem.Options{ReserveBytes: 1 << 30})
 	if err != nil {

@@ -149,7 +149,7 @@ func (x *Fields) Close() {
 	_ = x.arena.Close() // Unmapping a valid mapping cannot fail.
 }
 
-// Unlinked returns how many vectors are not in their graphs yet.
+// Unlinked returns how many vectors have yet to be inserted into their HNSW graphs.
 func (x *Fields) Unlinked() (n int) {
 	for i := range x.fields {
 		if v := x.fields[i].vectors; v != nil {

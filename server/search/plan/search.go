@@ -105,7 +105,7 @@ func (e *evaluation) filter() (docs *roaring.Bitmap, err error) {
 	if s.Among != nil {
 		docs = roaring.And(docs, s.Among)
 	}
-	// Matching skips a vector range in an optional clause, but the result still needs its distances.
+	// Matching skips a VECTOR_RANGE query inside an optional clause, but the result still needs its distances.
 	for _, n := range s.Yields {
 		if _, evaluated := e.kept[n]; !evaluated {
 			if _, err := e.match(n, docs); err != nil {
@@ -116,8 +116,8 @@ func (e *evaluation) filter() (docs *roaring.Bitmap, err error) {
 	return docs, nil
 }
 
-// nearest runs the query's KNN search on the documents in among. There are few neighbours, so any order other than by
-// ascending distance or by a NUMERIC field is left to the caller.
+// nearest runs the query's KNN search, restricted to the document set among. It sorts only by ascending distance or by
+// a NUMERIC field. The results are few, so any other order is left to the caller.
 func (e *evaluation) nearest(among *roaring.Bitmap) error {
 	s, found := e.search, e.found
 	q := vector.Query{Vector: s.KNN.Vector, K: s.KNN.K, EF: s.KNN.EF, Stop: s.Stop}

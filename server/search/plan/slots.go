@@ -59,7 +59,7 @@ func (s *slots) behind(doc, previous uint32) (uint32, error) {
 	return *link, nil
 }
 
-// cut frees the slots of doc after the first kept, and calls freed for each.
+// cut keeps the first kept slots (vector numbers) of doc, frees the others, and calls freed for each.
 func (s *slots) cut(doc uint32, kept int, freed func(number uint32)) {
 	if int(doc) >= len(s.first.Items) || s.first.Items[doc] == none {
 		return
@@ -79,7 +79,8 @@ func (s *slots) cut(doc uint32, kept int, freed func(number uint32)) {
 	}
 }
 
-// of returns the slots of the documents in docs. For a nil docs, which means all documents, it returns nil.
+// of returns the slots (vector numbers) of the documents in docs. For a nil docs, which means all documents, it returns
+// nil.
 func (s *slots) of(docs *roaring.Bitmap) *roaring.Bitmap {
 	if docs == nil {
 		return nil

@@ -92,7 +92,7 @@ func (n *Node) Unweighted() *Node {
 	return n
 }
 
-// Requires reports whether every document that matches n must also match its subtree part.
+// Requires reports whether every document that matches n must also match part, which is a subtree of n.
 func (n *Node) Requires(part *Node) bool {
 	joinsAll := n.Op == And || n.Op == Weighted
 	return n == part || joinsAll && slices.ContainsFunc(n.Children, func(child *Node) bool { return child.Requires(part) })

@@ -66,7 +66,8 @@ type Options struct {
 	// Redis parses the query as RediSearch does where valkey-search differs, and ranks the matches of a query with words
 	// by relevance.
 	Redis bool
-	// RedisGrammar also reproduces the surprising parts of RediSearch's grammar; see redisgrammar.go. It requires Redis.
+	// RedisGrammar also reproduces the surprising parts of RediSearch's grammar; see redisgrammar.go. It requires the
+	// option Redis to be set.
 	RedisGrammar bool
 	// Dialect is from 1 to 4, or 0, which means 2.
 	Dialect int

@@ -198,7 +198,8 @@ func (p *parser) reach2(in scope) (*Node, error) {
 	return p.withClinging(first, in)
 }
 
-// reachOfField2 is like reach2, for the operand of a field. No further words join that operand after an attribute list.
+// reachOfField2 parses the operand of a field prefix in dialect 2 and later. Unlike in reach2, no further words join
+// the operand after an attribute list.
 func (p *parser) reachOfField2(in scope) (*Node, error) {
 	first, err := p.operand(in)
 	if err != nil || strings.HasSuffix(strings.TrimRight(p.source[:p.at], blanks), "}") {

@@ -42,8 +42,9 @@ func (p *parser) isStray(s scanner) bool {
 	return !s.atArrow() && (s.at == 0 || !fraction.MatchString(s.source[s.at-1:]))
 }
 
-// isWholeOperand reports whether the punctuation between the text before and the position behind is the entire operand
-// of an operator. Such punctuation is not blanked, and is later left out like a stop word.
+// isWholeOperand reports whether some punctuation is the entire operand of an operator. before is the text that
+// precedes the punctuation, and behind is a scanner just past it. Such punctuation is not replaced by blanks, and is
+// later left out like a stop word.
 func isWholeOperand(before string, behind scanner) bool {
 	before = strings.TrimRight(before, blanks)
 	followsOperator := before == "" || strings.IndexByte("(|:-~", before[len(before)-1]) >= 0

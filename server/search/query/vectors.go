@@ -10,7 +10,8 @@ import (
 	"valkey/server/search/vector"
 )
 
-// yieldsMax is the most VECTOR_RANGE distances that a query may name. Each needs its own vector.Scratch.
+// yieldsMax is the most VECTOR_RANGE clauses of a query that may name their distance (YIELD_DISTANCE_AS). Each needs
+// its own vector.Scratch.
 const yieldsMax = 32
 
 // knnWords holds the parts of a KNN clause as they were written. Each part except field may name a parameter.

@@ -19,7 +19,7 @@ const (
 )
 
 // words parses the next phrase or word, skipping any punctuation before it. valkey-search also skips stop words there,
-// so a field or a minus applies to the first other word. In RediSearch it applies to the stop word.
+// so a preceding @field or minus applies to the first word that is not one. In RediSearch it applies to the stop word.
 func (p *parser) words(in scope) (*Node, error) {
 	for first := true; first || p.continuesWords(); first = false {
 		if p.atGroupEnd() || p.seesOperator(operators) {
@@ -35,7 +35,8 @@ func (p *parser) words(in scope) (*Node, error) {
 	return nil, nil
 }
 
-// continuesWords reports whether words may keep scanning, because neither a "~" operator nor ismissing() comes next.
+// continuesWords reports whether [parser.words] may keep scanning, because neither a "~" operator nor ismissing() comes
+// next.
 func (p *parser) continuesWords() bool {
 	ahead := p.scanner
 	return !p.seesTilde() && !ahead.takeMissing()

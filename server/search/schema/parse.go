@@ -11,8 +11,8 @@ import (
 
 const defaultMinStemSize = 4
 
-// keepingWords encodes Schema.KeepsKeys in a stored definition, directly after the index name. As a repeated ordinary
-// option, the flag reaches files, replicas and other shards, and every release can parse it.
+// keepingWords encodes Schema.KeepsKeys in a stored definition, directly after the index name. It is an ordinary option
+// given twice, so that the flag reaches files, replicas and other shards in a form that every release can parse.
 var keepingWords = []string{"SKIPINITIALSCAN", "SKIPINITIALSCAN"}
 
 // Parse reads the arguments of FT.CREATE, from the name of the index on.

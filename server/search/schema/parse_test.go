@@ -69,8 +69,8 @@ func TestAlter(t *testing.T) {
 	}
 }
 
-// TestWholeTagsAreStored checks that a stored definition keeps the effect of WholeJSONTags, so that it means the same
-// under either name of the module.
+// TestWholeTagsAreStored checks that a stored index definition keeps the effect of WholeJSONTags, so that it means the
+// same whether the module runs as valkey-search or as RediSearch.
 func TestWholeTagsAreStored(t *testing.T) {
 	limits := schema.Widest
 	limits.WholeJSONTags = true

@@ -51,15 +51,15 @@ type Index struct {
 	// order is the tree of all tags. Each member is a tag, a zero byte, and a document id or inBitmap.
 	order  mem.Ref
 	common map[string]*roaring.Bitmap
-	// values maps a document id to an entry, in no tree, that holds the document's folded tags, each after its length. It
-	// has 0 for a document without a tag.
+	// values maps a document id to a tree entry that is not linked into any tree. It holds the document's case-folded
+	// tags, each after its length. A document without a tag has 0.
 	values []mem.Ref
 
 	documents  int
 	valueBytes int
 	// heapBytes estimates the memory that common takes.
 	heapBytes int
-	// folded, tag and member are buffers that changes reuse. Queries run concurrently and must not use them.
+	// folded, tag and member are scratch buffers for updates of the index. Queries run concurrently and must not use them.
 	folded []byte
 	tag    []byte
 	member []byte

@@ -53,7 +53,8 @@ type Index struct {
 	arena *mem.Arena
 	// words maps each word to the first of its posting lists.
 	words dictionary
-	// stems maps stem+beyond+word to the word's item in words. It leaves out words that are their own stem.
+	// stems maps a key made of a stem, the separator byte [beyond] and a word to that word's item in words. It leaves out
+	// words that are their own stem.
 	stems dictionary
 	// reversals maps the reversed bytes of each word to its item in words. It is empty unless a field has Suffixes.
 	reversals dictionary

@@ -13,8 +13,8 @@ type Marker struct {
 
 	lexer    *Lexer
 	language Language
-	// patterns holds sequences of leaves that must match consecutive words. Each is a single leaf, or the ideographs of a
-	// phrase.
+	// patterns holds sequences of query leaves (terms) that must match consecutive words. Each sequence is a single leaf,
+	// or the ideographs of a phrase.
 	patterns [][]markedLeaf
 	longest  int
 	steps    int

@@ -26,8 +26,8 @@ const (
 	matchWithSpans
 )
 
-// match checks n against doc. If it returns matchWithSpans, n.spans holds the matches: every one if all is true, and
-// otherwise at least one.
+// match checks n against doc. If it returns matchWithSpans, n.spans holds the word ranges that match: every one if all
+// is true, and otherwise at least one.
 func (s *searcher) match(n *node, doc uint32, all bool) verdict {
 	n.spans = n.spans[:0]
 	switch n.Op {

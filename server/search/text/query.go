@@ -26,7 +26,7 @@ const (
 // Role says what kind of condition the documents of a Docs node have matched, which decides how they are scored.
 type Role uint8
 
-// The roles of a Docs node.
+// The roles of a Docs node, which determine how its matches are scored.
 const (
 	Unscored Role = iota
 	// AsRange marks the matches of a range of numbers, points or vectors. The variants of BM25STD do not score them.

@@ -14,8 +14,8 @@ import (
 	"github.com/RoaringBitmap/roaring/v2"
 )
 
-// The weights of modelFields, and how much one occurrence in each field then counts toward the word itself and toward
-// its stem.
+// The weights of modelFields, and the frequency that one occurrence of a word in each field adds to that word
+// (wordCounts) and to its stem (stemCounts).
 var (
 	modelWeights = [3]float64{10.5, 2, 0.5}
 	wordCounts   = [3]float64{10, 2, 1}
@@ -121,7 +121,7 @@ func (c corpus) score(q *Query, doc uint32) (sum float64) {
 	return sum
 }
 
-// decorate assigns random weights and roles to the nodes of a query.
+// decorate assigns random weights and random values of Query.As to the nodes of a query.
 func (g generator) decorate(q *Query, all *roaring.Bitmap, positions bool) {
 	q.Weighted = g.IntN(3) == 0
 	q.Weight = float64(g.IntN(5)) / 2

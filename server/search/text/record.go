@@ -8,8 +8,8 @@ import (
 	"valkey/store/mem"
 )
 
-// record is the header of a document's entry in the forward index. The document's uses follow it, sorted by posting,
-// and then the word positions of each use as delta-encoded varints.
+// record is the header of a document's entry in the forward index. It is followed by a [use] for each distinct word in
+// each field, sorted by posting list, and then by the word positions of each use as delta-encoded varints.
 type record struct {
 	// fields has a bit set for each field in which the document has a value.
 	fields        uint64
@@ -20,11 +20,13 @@ type record struct {
 	length uint32
 }
 
-// use is an entry of a record: one posting list that contains the document, and so one word in one field.
+// use is an entry in a document's forward index record. It stands for one word in one field, by naming the posting list
+// that contains the document.
 type use struct {
 	posting ref
-	// end is the offset in the record's position bytes at which this use's positions end. They begin at the end of the
-	// previous use. An index without positions counts one byte per occurrence, so that end still gives the frequency.
+	// end is the offset, in the document's encoded word positions, at which this word's positions end. They begin at the
+	// end of the previous use. An index without positions counts one byte per occurrence, so that end still gives the
+	// frequency.
 	end uint32
 }
 
@@ -81,7 +83,7 @@ func body(a *mem.Arena, r ref) (uses []use, positions []byte) {
 	return unsafe.Slice(at[use](a, r+ref(recordBytes/8)), head.uses), all[len(all)-int(head.positionBytes):]
 }
 
-// findUse returns the index of a posting's use, or -1.
+// findUse returns the index in uses of the entry for the given posting list, or -1.
 func findUse(uses []use, posting ref) int {
 	low, high := 0, len(uses)
 	for low < high {
@@ -105,7 +107,7 @@ func boundsOf(uses []use, i int) (start, end uint32) {
 	return start, uses[i].end
 }
 
-// positionsOf yields the positions of a use, in order.
+// positionsOf yields, in order, the positions in the document's field of the word that uses[i] stands for.
 func positionsOf(uses []use, positions []byte, i int) iter.Seq[uint64] {
 	return func(yield func(uint64) bool) {
 		start, end := boundsOf(uses, i)
@@ -119,7 +121,7 @@ func positionsOf(uses []use, positions []byte, i int) iter.Seq[uint64] {
 	}
 }
 
-// frequencyOf returns how often the word of a use occurs in its field.
+// frequencyOf returns how often the word that uses[i] stands for occurs in that field of the document.
 func frequencyOf(uses []use, positions []byte, i int) int {
 	start, end := boundsOf(uses, i)
 	n := int(end - start)

@@ -29,9 +29,10 @@ type node struct {
 	postings []ref
 	// spans holds the node's matches in the document that is being checked.
 	spans []span
-	// lists holds the spans of each child that matches the current document with positions.
+	// lists holds the spans (matching word ranges) in the current document of each child that has any.
 	lists [][]span
-	// terms holds the indexes of a leaf's terms in vocabulary.terms. Only a ranker fills it.
+	// terms holds the indexes of a leaf's terms in vocabulary.terms. It is filled only when documents are scored; see
+	// [ranker].
 	terms []int
 	// matched is true if the node matched the last document for which a ranker scored it.
 	matched bool
@@ -104,7 +105,8 @@ func (s *searcher) compile(q *Query) *node {
 // stem returns the stem of a Term's word. It uses q.Language or, if that is empty, indexed, the language of the index.
 func (q *Query) stem(indexed Language) string { return cmp.Or(q.Language, indexed).Stem(q.Word) }
 
-// aliased yields the words that the keys of d with the given prefix map to. d is Index.stems or Index.reversals.
+// aliased looks up the keys of d that begin with prefix, and yields the indexed word that each maps to. d is
+// Index.stems or Index.reversals.
 func aliased(d *dictionary, prefix []byte) iter.Seq[ref] {
 	return func(yield func(ref) bool) {
 		for item := range d.withPrefix(prefix) {

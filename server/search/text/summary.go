@@ -9,7 +9,7 @@ import (
 
 // Rendering holds the HIGHLIGHT and SUMMARIZE options for one field. The caller must bound the length of its strings.
 type Rendering struct {
-	// NoStem is the field's Field.NoStem: with it, words are not marked by their stems.
+	// NoStem is a copy of Field.NoStem. If it is set, words that match only by their stems do not count as matches.
 	NoStem bool
 
 	Highlight bool
@@ -67,8 +67,8 @@ func (m *Marker) Render(value string, field int, r Rendering) string {
 	return b.String()
 }
 
-// bestFragments groups marks into fragments, each with marks that start at most bytes after its first. It returns the n
-// fragments with the most distinct patterns, in text order.
+// bestFragments groups the matches (marks) into fragments, in which every match starts within the given bytes of the
+// first. It returns the n fragments that match the most distinct patterns, in text order.
 func bestFragments(marks []mark, n, bytes int) (best [][]mark) {
 	type fragment struct{ from, to, patterns int }
 	var all []fragment
@@ -93,7 +93,7 @@ func bestFragments(marks []mark, n, bytes int) (best [][]mark) {
 	return best
 }
 
-// wholeWords extends part to cover every word of value that lies entirely within room.
+// wholeWords extends the range part to include every word of value that lies entirely within the range room.
 func (m *Marker) wholeWords(value string, part, room Extent) Extent {
 	// Scanning one extra UTF-8 character on each side shows whether a word continues beyond room.
 	const margin = 4
@@ -110,8 +110,8 @@ func (m *Marker) wholeWords(value string, part, room Extent) Extent {
 	return part
 }
 
-// write writes the range part of value to b, with r.Open and r.Close around each mark in it. marks must not begin
-// before part.
+// write writes the range part of value to b, with r.Open and r.Close around each match (mark) in it. marks must not
+// begin before part.
 func (r *Rendering) write(b *strings.Builder, value string, part Extent, marks []mark) {
 	at := part.Start
 	for _, k := range marks {
@@ -125,7 +125,7 @@ func (r *Rendering) write(b *strings.Builder, value string, part Extent, marks [
 	r.writeText(b, value[at:part.End])
 }
 
-// writeText writes the text between two marks. In a summary, it collapses each run of white space to one space.
+// writeText writes the text between two matches. In a summary, it collapses each run of white space to one space.
 func (r *Rendering) writeText(b *strings.Builder, text string) {
 	for r.Summarize {
 		i := strings.IndexFunc(text, unicode.IsSpace)

@@ -11,7 +11,7 @@ import (
 // itself and toward its stem.
 type term struct {
 	idf float64
-	// isWord is true for the word of a Term, and false for its stem.
+	// isWord is true if the term stands for a query word itself, and false if it stands for that word's stem.
 	isWord bool
 
 	// frequency is the weighted number of occurrences in the document that is being scored, and fields has a bit set for
@@ -20,7 +20,8 @@ type term struct {
 	fields    uint64
 }
 
-// source links a posting list to the term that its word counts toward, with the weight of each occurrence.
+// source ties the posting list of an indexed word to the query term that the word matches, with the weight of each
+// occurrence.
 type source struct {
 	posting ref
 	term    int
@@ -110,7 +111,7 @@ func (s *searcher) countDocs(postings []ref) int {
 }
 
 // countTerms sets each term's frequency to its frequency in doc, and returns the document's length. It iterates over
-// the shorter of r.sources and the document's uses, and binary-searches the other.
+// the shorter of r.sources and the document's list of words, and binary-searches the other.
 func (r *ranker) countTerms(doc uint32) (length float64) {
 	for i := range r.terms {
 		r.terms[i].frequency, r.terms[i].fields = 0, 0

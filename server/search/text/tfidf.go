@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// This file computes the values by which TFIDF and the older BM25 divide a score. Computing them reads the whole record
-// of the document being scored.
+// This file computes the values by which TFIDF and the older BM25 divide a score. Computing them reads the document's
+// whole entry in the forward index.
 
 // greatestFrequency returns the frequency of the document's most frequent word, over all fields.
 func (r *ranker) greatestFrequency() (greatest float64) {

@@ -16,12 +16,12 @@ func dotAVX2(query *float32, rows, next *rowGroup, n int, sums *[lanes]float32)
 //go:noescape
 func squaresAVX2(query *float32, rows, next *rowGroup, n int, sums *[lanes]float32)
 
-// dotPackedAVX2 is dotAVX2 for packed rows.
+// dotPackedAVX2 is dotAVX2 for vectors that are packed into 16 bits per element.
 //
 //go:noescape
 func dotPackedAVX2(query *float32, rows, next *rowGroup, n int, sums *[lanes]float32)
 
-// squaresPackedAVX2 is squaresAVX2 for packed rows.
+// squaresPackedAVX2 is squaresAVX2 for vectors that are packed into 16 bits per element.
 //
 //go:noescape
 func squaresPackedAVX2(query *float32, rows, next *rowGroup, n int, sums *[lanes]float32)

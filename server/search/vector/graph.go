@@ -13,11 +13,11 @@ type graph struct {
 	m      int
 	random uint64
 
-	// base holds the list of each node on level 0, at offset node·2·m.
+	// base holds each node's list of neighbors on level 0, at offset node·2·m.
 	base offheap.Array[uint32]
 	// upperAt maps a node to its offset in upper, or to none if its height is 0.
 	upperAt offheap.Array[uint32]
-	// upper holds, for each node that reaches above level 0, its height followed by its lists from level 1 up.
+	// upper holds, for each node that reaches above level 0, its height followed by its neighbor lists from level 1 up.
 	upper offheap.Array[uint32]
 	// tombstones lists the deleted nodes, which inserts reuse. It has capacity for every node, so that a delete cannot
 	// fail.

@@ -55,7 +55,7 @@ type Options struct {
 type Index struct {
 	// flat holds the vectors that every query scans: all those of a Flat index, or those that wait for Link.
 	flat table
-	// linked holds the vectors of the graph's nodes, including tombstones. A document is never in both tables.
+	// linked holds the vectors of the graph's nodes, including tombstones. A document is never in both flat and linked.
 	linked table
 	// builder is nil in a Flat index.
 	builder *builder
@@ -67,7 +67,7 @@ type Index struct {
 	efRuntime int
 	// vector is a buffer for the vector that is being set or moved.
 	vector []float32
-	// row is a buffer in which isLinked encodes a vector as linked would store it.
+	// row is a buffer in which isLinked encodes a vector in the format of the graph's table (the field linked).
 	row []uint32
 }
 

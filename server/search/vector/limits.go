@@ -11,8 +11,8 @@ const (
 
 	// EpsilonDefault is the Epsilon of a RangeQuery that sets none.
 	EpsilonDefault = 0.01
-	// A range query's first walk keeps at least rangeCandidatesMin candidates, and each further walk rangeGrowth times as
-	// many.
+	// A range query's first graph search keeps at least rangeCandidatesMin candidates. Each further search keeps
+	// rangeGrowth times as many as the one before.
 	rangeCandidatesMin = 64
 	rangeGrowth        = 4
 
@@ -22,7 +22,8 @@ const (
 	// sparseRatio is the most nodes, including tombstones, that a graph may have per live node before it is rebuilt.
 	sparseRatio = 4
 
-	// evacuateFloats is the most floats that one call of Link moves out of a graph that is being rebuilt.
+	// evacuateFloats limits how much vector data, in floats, one call of Link moves from the old graph to the new one
+	// during a rebuild.
 	evacuateFloats = 1 << 16
 
 	// stepNodes is how many candidates a walk follows at once. Following two instead of one costs a few more distance

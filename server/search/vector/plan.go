@@ -11,7 +11,7 @@ const (
 	bridgingShareMax = 0.25
 
 	// bridgedLinksMin is how many matching nodes must be expected within two links of a node, assuming full link lists,
-	// for a bridging walk to stay connected.
+	// for a search that steps over non-matching nodes not to get stuck.
 	bridgedLinksMin = 40
 
 	// descentDistances times m estimates the distance computations needed to descend a graph's upper levels.
@@ -26,11 +26,13 @@ type plan struct {
 	// filter has a bit set for each document id that may match. Nil lets every document pass.
 	filter []uint64
 
-	// bridging is true if the walk steps over nodes that do not match, without measuring them.
+	// bridging is true if the graph search steps over nodes that do not match the filter, without computing their
+	// distances.
 	bridging bool
-	// bridgeCost is the cost of reading one node's links, in distances.
+	// bridgeCost is the cost of reading one node's neighbor list, in units of one distance computation.
 	bridgeCost float64
-	// shareMin is the smallest share of matching nodes at which bridging keeps them connected.
+	// shareMin is the smallest fraction of matching nodes at which a search that steps over non-matching nodes can still
+	// reach the matching ones.
 	shareMin float64
 	budget   float64
 	poll     *poller
@@ -38,19 +40,19 @@ type plan struct {
 	// distances counts the nodes whose distance the walk has computed so far, and bridges the nodes that it has stepped
 	// over.
 	distances, bridges int
-	// tested counts the links of stepped-over nodes that were checked against the filter, and passed counts those that
-	// matched.
+	// tested counts the neighbors of skipped (non-matching) graph nodes that were checked against the filter, and passed
+	// counts those that matched.
 	tested, passed int
 }
 
-// newPlan chooses between a plain walk and a bridging walk, and reports whether the choice is expected to cost less
-// than a scan.
+// newPlan chooses whether a graph search steps over non-matching nodes (bridging) or computes their distances too. It
+// reports whether the search is expected to cost less than a brute-force scan.
 func newPlan(t *table, m, ef, matching int, filtered bool) (p plan, worthwhile bool) {
 	links := float64(2 * m)
 	share := float64(matching) / float64(t.size())
 	p = plan{
 		docs: t.docs.Items,
-		// The time to read a node's links over the time to read a row, both in ns from main memory.
+		// The time to read a node's neighbor list divided by the time to read a vector, both in ns from main memory.
 		bridgeCost: (20 + links) / (10 + float64(t.stride())/10),
 		shareMin:   bridgedLinksMin / (links * links),
 		budget:     float64(matching),
@@ -105,8 +107,8 @@ func (p *plan) spend(distances int) bool {
 	return float64(p.distances)+float64(p.bridges)*p.bridgeCost <= p.budget && !p.poll.stops(distances)
 }
 
-// wasSparse reports whether a bridging walk met too few matching nodes for its result to be trusted. That happens when
-// the filter excludes the nodes around the query vector.
+// wasSparse reports whether a graph search that steps over non-matching nodes met too few matching ones for its result
+// to be trusted. That happens when the filter excludes the nodes around the query vector.
 func (p *plan) wasSparse() bool {
 	return float64(p.passed) < math.Floor(float64(p.tested)*p.shareMin*0.75)
 }

@@ -15,8 +15,8 @@ type format struct {
 	packed bool
 }
 
-// scaleWords is the number of words reserved for a packed row's scale. The padding keeps rows aligned for the distance
-// kernels.
+// scaleWords is the number of 32-bit words reserved for the scale factor of a vector that is packed into 16-bit
+// integers. The padding keeps rows aligned for the assembly distance routines.
 const scaleWords = 8
 
 // stride returns the length of a row in 32-bit words.

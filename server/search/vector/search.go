@@ -152,7 +152,8 @@ func (ix *Index) walk(s *Scratch, q Query, matching int) bool {
 func (s *Scratch) scan(t *table, q Query, limit candidate) {
 	w := &s.walker
 	w.table, w.batch = t, slices.Grow(w.batch[:0], scanBatch)
-	// A lookup in the table is faster than one in the bitmap, so prefer to iterate over the filter.
+	// Checking a document against the vector table is faster than against the filter's bitmap, so prefer to iterate over
+	// the filter.
 	byFilter := q.Filter != nil && int(q.Filter.GetCardinality()) < 4*t.size()
 	if byFilter {
 		s.docs.Initialize(q.Filter)

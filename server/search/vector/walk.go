@@ -18,7 +18,7 @@ type walker struct {
 	best     heap
 	// batch is a buffer for the nodes to measure next.
 	batch []uint32
-	// beyond is a buffer for the links of the nodes that bridge steps over.
+	// beyond is a buffer for the neighbours of a node that fails the filter, which [walker.bridge] visits in its place.
 	beyond   []uint32
 	measured []candidate
 }
@@ -124,7 +124,7 @@ func (w *walker) explore(start candidate, level, ef int, p *plan) bool {
 	return true
 }
 
-// isOpen reports whether the frontier has a candidate within the bound.
+// isOpen reports whether any candidate that has yet to be explored is at least as near as bound.
 func (w *walker) isOpen(bound candidate) bool { return len(w.frontier) > 0 && ^w.frontier[0] <= bound }
 
 // follow pops up to stepNodes of the nearest candidates from the frontier, and returns their unseen neighbours.

@@ -12,7 +12,8 @@ type RangeQuery struct {
 	Vector []float32
 	// Radius is inclusive: a document at exactly this distance is a hit.
 	Radius float32
-	// Epsilon is how far beyond Radius a walk must get before it ends, as a fraction of Radius. 0 means EpsilonDefault.
+	// Epsilon is how far beyond Radius a graph search must get before it ends, as a fraction of Radius. 0 means
+	// EpsilonDefault.
 	Epsilon float64
 	// Filter holds the documents to choose from, and may include some without a vector. Nil means all documents.
 	Filter *roaring.Bitmap
@@ -33,7 +34,7 @@ func (ix *Index) Within(s *Scratch, r RangeQuery) ([]Hit, error) {
 		r.Epsilon = EpsilonDefault
 	}
 	beyond := float64(r.Radius) + math.Abs(float64(r.Radius))*r.Epsilon
-	// Repeat the walk with a growing K until half of the K nearest are out of range, or until a scan is cheaper.
+	// Repeat the graph search with a growing K until half of the K nearest are out of range, or until a scan is cheaper.
 	for q.K = max(ix.efRuntime, rangeCandidatesMin); ; q.K *= rangeGrowth {
 		s.Walked = ix.walk(s, q, matching*ix.linked.live/ix.Len())
 		if !s.Walked || float64(w.best[len(w.best)/2].distance()) > beyond {
@@ -53,8 +54,8 @@ func (ix *Index) Within(s *Scratch, r RangeQuery) ([]Hit, error) {
 	return s.end()
 }
 
-// roundingError returns the distance that packing in t would put between the query vector and a stored copy of it.
-// Within widens the radius by that much, so that even the smallest radius finds an identical vector.
+// roundingError returns the distance that t's rounding to 16 bits would put between the query vector and a stored copy
+// of it. Within widens the radius by that much, so that even the smallest radius finds an identical vector.
 func (s *Scratch) roundingError(t *table) float32 {
 	if !t.packed {
 		return 0

@@ -42,7 +42,7 @@ func TestRangesOfEverySize(t *testing.T) {
 		m.fill(5000)
 		for doc := range uint32(400) {
 			m.remove(doc)
-			m.set(doc+400, m.draw()) // The new vector stays unlinked, in the flat table.
+			m.set(doc+400, m.draw()) // The new vector is not inserted into the graph.
 		}
 		even, walks := m.where(func(doc uint32, _ []float32) bool { return doc%2 == 0 }), 0
 		for _, filter := range []*roaring.Bitmap{nil, even} {
