@@ -8,33 +8,35 @@ import (
 	"valkey/server/sessions/receipts"
 )
 
-// anchoring is the part of a cover that tracks the session's cuts and anchors.
+// anchoring is the part of a [cover] that tracks the session's recovery points. A cut is a point between two requests;
+// once all before it is committed, it goes to the front port as an anchor.
 type anchoring struct {
-	// last is the session's position at the last cut.
+	// last is the session's position at its last recovery point (cut).
 	last position
-	// lastOffset is the replication offset at the last cut.
+	// lastOffset is the replication offset at the session's last recovery point (cut).
 	lastOffset int64
-	// lastMs is the time of the last cut.
+	// lastMs is when the session's last recovery point (cut) was recorded.
 	lastMs clock.Instant
 	// shown is the session state that the front port has, or nil if that is unknown.
 	shown *receipts.State
 
-	// owesCut forces a new cut even if the session's position has not changed.
+	// owesCut forces a new recovery point (cut) even if the session's position has not changed.
 	owesCut bool
-	// isAnchored is true if the last checkpoint sent to the front port had an anchor.
+	// isAnchored is true if the last progress report (checkpoint) sent to the front port included a recovery point
+	// (anchor).
 	isAnchored   bool
 	ticketIsSent bool
 }
 
-// position is how far a session has got. A new cut is needed only when it changes.
+// position is how far a session has got. A new recovery point (cut) is needed only when it changes.
 type position struct {
 	taken, output uint64
 	flags         keep.Flags
 	state         *receipts.State
 }
 
-// anchorAgeMs is the age at which an idle session gets a new anchor. It is well below receipts.AgeMaxMs, since a table
-// cannot vouch for an anchor that is older than an expired receipt.
+// anchorAgeMs is the age at which an idle session gets a new recovery point (anchor). It is well below
+// receipts.AgeMaxMs, since a new primary cannot tell what has run after an anchor once a later receipt has expired.
 const anchorAgeMs = receipts.AgeMaxMs / 5
 
 // AppendAnchor implements session.Cover.
@@ -78,7 +80,8 @@ func (v *cover) cut(taken uint64) bool {
 	block, listens := cl.Block, cl.Subs.Count() > 0
 	switch {
 	case cl.CloseAfter, block != nil && block.Kind == session.BlockYield:
-		// Keep the last anchor. The front port releases the output once the connection closes or the script ends.
+		// Keep the last recovery point (anchor). The front port passes the later output on to the client once the connection
+		// closes or the script ends.
 		return v.isAnchored
 	case !repeatable(block), !cl.Movable():
 		return false
@@ -119,7 +122,8 @@ func (v *cover) cut(taken uint64) bool {
 	return true
 }
 
-// needsNewAnchor reports whether the last anchor is so old that a new primary might soon be unable to resume from it.
+// needsNewAnchor reports whether the session's last recovery point (anchor) is so old that a new primary might soon be
+// unable to resume from it.
 func (v *cover) needsNewAnchor() bool {
 	c := v.all
 	if v.client.Subs.Count() > 0 && (!v.isAnchored || v.lastOffset < c.backlog.recent()) {

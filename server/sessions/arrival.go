@@ -14,7 +14,8 @@ import (
 // lies above a server's sequential ids, and within the integers that JavaScript represents exactly.
 const idMin, idEnd = 1 << 44, 1 << 53
 
-// Concerns reports whether Take must see cl's next request: cl is a kept session, or this is its first request.
+// Concerns reports whether Take must see cl's next request: cl is a session from a front port, or this is its first
+// request.
 func Concerns(cl *session.Client) bool { return cl.Kept != nil || cl.BytesIn == 0 }
 
 // Take sees a request before the engine does, and reports whether it has handled it. The front port's handshake is
@@ -48,8 +49,9 @@ func (k *Keeper) Take(conns *shell.Conns, cmd *netloop.Command, cl *session.Clie
 	return true
 }
 
-// endState handles the KEEPSESSION request that ends a session's state script. Its argument is the session.Residue. In
-// a recovery, the session resumes only at a second such request without arguments.
+// endState handles the KEEPSESSION request that follows the commands that rebuild a session. Its argument is the state
+// that no command can set, a session.Residue. After a crash of the previous primary, the session resumes only at a
+// second such request without arguments.
 func (k *Keeper) endState(a *arrival, args [][]byte) error {
 	switch r := a.recovery; {
 	case r == nil && len(args) == 1:
@@ -64,14 +66,14 @@ func (k *Keeper) endState(a *arrival, args [][]byte) error {
 }
 
 // isNeedlessHello reports whether argv is a HELLO that sets nothing, and this server has renamed or disabled HELLO.
-// Release 0.5.0 puts such a command into every session's state script.
+// Release 0.5.0 includes such a command among the requests that rebuild every session.
 func (k *Keeper) isNeedlessHello(argv [][]byte) bool {
 	return len(argv) == 4 && string(argv[0]) == "HELLO" && string(argv[1]) == "2" && len(argv[3]) == 0 &&
 		k.engine.Front.Commands.NameOf("hello") != "hello"
 }
 
-// accept ends the handshake and makes the session live. It also covers the session if its front port has asked for
-// receipts.
+// accept ends the handshake with the front port and makes the session live. It also starts crash protection for the
+// session (see [cover]) if the front port has asked for it.
 func (k *Keeper) accept(conn *netloop.Conn, cl *session.Client) {
 	conn.Send([]byte(keep.OK))
 	kept, c := cl.Kept, &k.Coverage
@@ -91,7 +93,8 @@ func refuse(conn *netloop.Conn, cl *session.Client, why error) {
 	cl.CloseAfter = true
 }
 
-// resume makes an arriving session live, once all commands of its state script have succeeded.
+// resume makes a session that comes from another server live, once all the commands that rebuild its state have
+// succeeded.
 func (k *Keeper) resume(a *arrival, residue []byte) error {
 	e, cl := k.engine, a.client
 	var r session.Residue
@@ -151,7 +154,8 @@ func (k *Keeper) restore(cl *session.Client, r *session.Residue) {
 }
 
 // invalidate tells an arriving client to empty its client-side cache, since this server does not know which keys it has
-// cached. With a tracking redirection, either of the two sessions may arrive last, so both do it.
+// cached. With CLIENT TRACKING REDIRECT, either the tracking session or its target may arrive last, so the arrival of
+// either sends the invalidation.
 func (k *Keeper) invalidate(cl *session.Client, r session.Residue) {
 	to := cl
 	cl.Kept.Target = r.Target
@@ -169,8 +173,8 @@ func (k *Keeper) invalidate(cl *session.Client, r session.Residue) {
 }
 
 // watch runs before each request of a live session, and records the request's position in the input. It closes the
-// session instead of running a WAIT or WAITAOF for writes that may have been lost, or of repeating a request whose
-// effect no receipt would show.
+// session instead of running a WAIT or WAITAOF for writes that may have been lost, or of possibly repeating, after a
+// crash, a request that acts outside the replication stream and so leaves no record of having run.
 func (k *Keeper) watch(request *netloop.Command, cl *session.Client) (closed bool) {
 	kept, argv := cl.Kept, request.Args
 	end, _ := request.Conn.Taken()

@@ -8,15 +8,15 @@ import (
 	"valkey/server/sessions/receipts"
 )
 
-// These are the first bytes of the messages that a primary sends to replicas beside the replication stream, between two
-// commands and without counting toward the offset. A replica ignores a type that it does not know.
+// These type bytes begin the messages that a primary sends to replicas between two commands of the replication stream.
+// The messages do not count toward the offset. A replica ignores a type that it does not know.
 var (
-	asideReceipts = []byte("R") // asideReceipts precedes a receipts.Message.
-	// asideScripts precedes the arguments for engine.Scripts.Import, encoded as a RESP command.
+	asideReceipts = []byte("R") // asideReceipts is the type byte for a receipts.Message.
+	// asideScripts is the type byte for the arguments of engine.Scripts.Import, encoded as a RESP command.
 	asideScripts = []byte("S")
-	// asideLong precedes the decimal length of a long receipts.Message, which follows in pieces.
+	// asideLong is the type byte for the decimal length of a long receipts.Message, which follows in pieces.
 	asideLong  = []byte("L")
-	asidePiece = []byte("P") // asidePiece precedes the next piece of a long receipts.Message.
+	asidePiece = []byte("P") // asidePiece is the type byte for a piece of a long receipts.Message.
 )
 
 var wordsProbe = [][]byte{[]byte("PING")}
@@ -24,9 +24,10 @@ var wordsProbe = [][]byte{[]byte("PING")}
 // probe appends a PING to the stream. A replica's acknowledgement of it then proves that it has all earlier messages.
 func (c *Coverage) probe() { c.Engine.Effects.Record(effects.ToReplicas, effects.AnyDB, wordsProbe) }
 
-// Flush implements primary.Sessions.
+// Flush sends the replicas the pending receipts (records of which session requests have run). It implements
+// primary.Sessions.
 func (c *Coverage) Flush() {
-	// The demoted server has begun to relay another primary's stream, so end its replicas' tables.
+	// This demoted server has begun to relay another primary's stream, so tell its replicas to discard their receipts.
 	if c.leftAt != 0 && c.leftAt != c.Engine.History.Offset() {
 		c.leftAt = 0
 		c.sendEnd()
@@ -52,14 +53,16 @@ func (c *Coverage) sendEnd() {
 	c.SendAside(asideReceipts, end.Bytes())
 }
 
-// Opening implements primary.Sessions.
+// Opening returns the encoded messages that a newly connected replica gets first (see [Coverage.opening]), or nil. It
+// implements primary.Sessions.
 func (c *Coverage) Opening() (wire []byte) {
 	c.checkHistory()
 	if !c.isLeading() {
 		return nil
 	}
 	for _, v := range c.covers {
-		// The new replica lacks the Pub/Sub messages since this subscriber's anchor, so make a new one.
+		// The new replica lacks the Pub/Sub messages since this subscriber's last recovery checkpoint (anchor), so make a new
+		// checkpoint.
 		if v.client.Subs.Count() > 0 {
 			v.owesCut = true
 			v.client.Wake()
@@ -71,8 +74,8 @@ func (c *Coverage) Opening() (wire []byte) {
 	return wire
 }
 
-// opening returns the messages that a replica needs before any other, each as a list of parts: a copy of the receipts
-// table, and the cached scripts.
+// opening returns the messages that a replica needs before any other: a copy of the receipts (records of which session
+// requests have run), and the cached scripts. Each message is a list of byte slices.
 func (c *Coverage) opening() [][][]byte {
 	var table receipts.Message
 	c.table.Copy(&table)
@@ -80,8 +83,8 @@ func (c *Coverage) opening() [][][]byte {
 	return append(inPieces(table.Bytes()), [][]byte{asideScripts, scripts})
 }
 
-// sendScripts passes a change of the script cache on to the replicas. For a covered session's SCRIPT LOAD it adds a
-// probe, so that the reply waits until they have the script.
+// sendScripts passes a change of the script cache on to the replicas. For a SCRIPT LOAD from a crash-protected session
+// (see [cover]), it also adds a PING to the replication stream, so that the reply waits until they have the script.
 func (c *Coverage) sendScripts(words [][]byte, isLoad bool) {
 	c.SendAside(asideScripts, resp.AppendCommand(nil, words...))
 	if call := c.Engine.Front.Current(); isLoad && call != nil && call.Client.Covered() {
@@ -89,10 +92,12 @@ func (c *Coverage) sendScripts(words [][]byte, isLoad bool) {
 	}
 }
 
-// HasTable implements replica.Sessions.
+// HasTable reports whether the server holds receipts: records of which session requests have run. It implements
+// replica.Sessions.
 func (c *Coverage) HasTable() bool { return c.table.Active() }
 
-// TakeAside implements replica.Sessions.
+// TakeAside handles a message that the primary has sent between two commands of its replication stream. It implements
+// replica.Sessions.
 func (c *Coverage) TakeAside(message []byte) {
 	if len(message) == 0 {
 		return
@@ -128,8 +133,9 @@ func (c *Coverage) importScripts() {
 	}
 }
 
-// BeginForeign implements replica.Sessions. The new stream carries no receipts, so those that arrived ahead of their
-// writes are dropped: the writes will never come.
+// BeginForeign prepares for a replication stream that carries no receipts (records of which session requests have run).
+// Receipts that arrived ahead of their writes are dropped, since those writes will never come. It implements
+// replica.Sessions.
 func (c *Coverage) BeginForeign() {
 	c.checkHistory()
 	if c.table.Active() {
@@ -137,6 +143,7 @@ func (c *Coverage) BeginForeign() {
 	}
 }
 
-// WriteForeign implements replica.Sessions. The write has no receipt but may be a session's, so the table is no longer
-// complete.
+// WriteForeign handles a write from a replication stream that carries no receipts (records of which session requests
+// have run). The write may be a session's, so the receipts held here are no longer complete. It implements
+// replica.Sessions.
 func (c *Coverage) WriteForeign() { c.reset() }

@@ -75,7 +75,8 @@ func (b *backlog) Record(kind session.Kind, channel, message []byte) {
 	g.messages = append(g.messages, m)
 }
 
-// turn drops the old generation, and reuses its memory for a new young one.
+// turn rotates the backlog's two generations of messages: the young one becomes the old one, and the old one is dropped
+// and its memory reused for new messages.
 func (b *backlog) turn() {
 	last := len(b.young.messages) - 1
 	if last < 0 {
@@ -86,7 +87,8 @@ func (b *backlog) turn() {
 	b.beganMs = b.engine.Now()
 }
 
-// age turns the generations once the young one is generationMs old, and frees the memory if no new message has come.
+// age rotates the backlog's two generations of messages once the young one is generationMs old. If no new message has
+// come by then, it frees both.
 func (b *backlog) age(nowMs clock.Instant) {
 	switch {
 	case nowMs.MsSince(b.beganMs) < generationMs:
@@ -98,7 +100,7 @@ func (b *backlog) age(nowMs clock.Instant) {
 	}
 }
 
-// recent returns the offset from which messages will survive the next turn of the generations.
+// recent returns the offset from which messages will survive the next time that the backlog drops its older generation.
 func (b *backlog) recent() int64 { return b.young.start }
 
 // has reports whether the backlog has all messages from offset onward.

@@ -11,8 +11,9 @@ import (
 	"valkey/server/sessions/receipts"
 )
 
-// cover makes the receipts and anchors of one session, so that it can survive a crash of the primary. It implements
-// session.Cover. This file has the receipts and the end of a cover, and anchors.go has the anchors.
+// cover lets one session survive a crash of the primary, and implements session.Cover. It sends the replicas receipts
+// (records of which requests have run), and sends the front port anchors (checkpoints to resume from). This file has
+// the receipts and the end of the protection; anchors.go has the anchors.
 type cover struct {
 	all    *Coverage
 	client *session.Client
@@ -21,35 +22,44 @@ type cover struct {
 	key    receipts.Key
 	trail  receipts.Trail
 
-	// written is the replication offset at which the effects of the last receipt end.
+	// written is the replication offset at which the session's last recorded write ends. A client that gets past it needs
+	// a new receipt.
 	written int64
 	portrait
 	anchoring
 
-	// former is the key of the receipts by which this session was recovered, or zero if it was not.
+	// former identifies the previous primary's receipts (records of which requests have run) from which this session was
+	// recovered after a crash. It is zero if the session was not recovered.
 	former receipts.Key
-	// stalledMs is when the session began to wait, during the outage whose number is in outage.
+	// stalledMs is when the session began to wait for the primary to serve again. It is valid for the outage whose number
+	// is in the field outage.
 	stalledMs clock.Instant
 	outage    uint32
 	// isAwaiting is true while the cover is in Coverage.awaiting.
 	isAwaiting bool
-	// isReleased is true once the front port has ended the session, and so needs none of its receipts.
+	// isReleased is true once the front port has ended the session. It will never be recovered, so the records of its
+	// requests (receipts) can go.
 	isReleased bool
-	// wroteLately is true if the session has had a receipt since the last Tend.
+	// wroteLately is true if the session has recorded a write in a receipt since the last call of Tend, about a second
+	// ago.
 	wroteLately bool
 }
 
-// strangerOutputMax is how much unconfirmed output is kept for a session that has not logged in.
+// strangerOutputMax is how much output, sent but not yet confirmed by the front port, is kept for a session that has
+// not logged in.
 const strangerOutputMax = 64 << 10
 
-// guardedBytes is the size of output from which a receipt includes it only if the process has the memory.
+// guardedBytes is the output size from which free memory is checked before the output is copied into a receipt (the
+// record of a request that replicas get).
 const guardedBytes = 64 << 10
 
-// roomFactor is how many times a large receipt's size must be free in memory. The margin is for the replicas, which
-// usually have as much memory, and lose all their receipts if they run out.
+// roomFactor is the multiple of a large reply's size that must be free in memory before the reply is copied into a
+// receipt (a record of which requests have run). The margin is for the replicas, which usually have as much memory, and
+// lose all their receipts if they run out.
 const roomFactor = 2
 
-// noState is the state in a receipt that says that the session cannot continue on another server.
+// noState is a sentinel value for the session state in a receipt (a record, sent to replicas, of which requests have
+// run). It means that the session cannot continue on another server.
 var noState = new(receipts.State)
 
 func coverOf(cl *session.Client) *cover {
@@ -59,7 +69,7 @@ func coverOf(cl *session.Client) *cover {
 	return cl.Kept.Cover.(*cover)
 }
 
-// cover begins to cover a live session.
+// cover starts crash protection for a live session, so that it can continue on the next primary.
 func (c *Coverage) cover(cl *session.Client) *cover {
 	v := &cover{all: c, client: cl, conn: cl.Link.(*netloop.Conn), ticket: newTicket(), written: cl.WriteOffset}
 	v.key = keyOf(v.ticket)
@@ -87,21 +97,24 @@ func (v *cover) Finished() {
 	}
 }
 
-// write adds a receipt for the session's last request to the batch's message.
+// write adds a receipt, a record that the session's last request has run, to the message that the replicas get with
+// this batch.
 func (v *cover) write(state *receipts.State) {
 	c, end := v.all, v.all.Engine.History.Offset()
 	if n := v.trail.Unlogged(&v.client.W); n >= guardedBytes && !c.Engine.Memory.CanAllocate(n*roomFactor) {
-		state = noState // The receipt omits the reply, which still reaches the client unless the server dies first.
+		// The receipt sent to replicas omits the reply, which still reaches the client unless the server dies first.
+		state = noState
 	}
 	v.trail.Write(&c.message, &c.table, &v.client.W, v.client.Kept.RequestEnd, end, state)
-	if c.message.IsLong() { // Send a long message now, since appending another receipt would copy it.
+	if c.message.IsLong() { // Send a long message to the replicas now, since appending to it would copy it.
 		c.Flush()
 	}
 	v.wroteLately = true
 	v.await(end)
 }
 
-// await makes the session's next anchor wait until offset is committed.
+// await makes the session's next checkpoint (anchor) wait until offset is committed, before it is sent to the front
+// port.
 func (v *cover) await(offset int64) {
 	v.trail.Await(offset)
 	if !v.isAwaiting && !v.all.isCommitted(offset) {
@@ -110,8 +123,8 @@ func (v *cover) await(offset int64) {
 	}
 }
 
-// followCommit is called when the committed offset has advanced. It wakes the session if an anchor is due, and reports
-// whether the session still waits for a later offset.
+// followCommit is called when the committed offset has advanced. It wakes the session if a checkpoint (anchor) can now
+// be sent to its front port, and reports whether the session still waits for a later offset.
 func (v *cover) followCommit() bool {
 	if offset, waits := v.trail.Due(); waits && v.all.isCommitted(offset) || v.owesCut {
 		v.client.Wake()
@@ -136,7 +149,7 @@ func (v *cover) Send(w *resp.Writer) {
 	v.trail.Send(w, limit)
 }
 
-// confirm tells the trail how many of its anchors the front port has confirmed.
+// confirm tells v.trail how many of the session's checkpoints (anchors) the front port has confirmed.
 func (v *cover) confirm() { v.trail.Confirm(v.conn.Confirmed() - v.client.Kept.Anchors) }
 
 // Tend implements session.Cover.
@@ -161,8 +174,9 @@ func (v *cover) End() {
 	v.drop()
 }
 
-// drop removes the cover without writing a final receipt. That is safe only if the session will write nothing more
-// here, or if no table accepts its anchors any more.
+// drop ends the session's crash protection without a final receipt (a record of which requests have run). That is safe
+// only if the session will write nothing more here, or if no server would still resume it from one of its checkpoints
+// (anchors).
 func (v *cover) drop() {
 	c, kept := v.all, v.client.Kept
 	if v.isReleased && c.isLeading() {
@@ -180,8 +194,9 @@ func (v *cover) drop() {
 	}
 }
 
-// GiveUp sends a session to the next primary without a hand-over, so that it recovers there from its last anchor. Its
-// output and its blocked command are dropped. GiveUp reports false if the session has no usable anchor.
+// GiveUp sends a session to the next primary without handing over its state, so that it recovers there from its last
+// checkpoint (anchor), as after a crash. Its output and its blocked command are dropped. GiveUp reports false if the
+// session has no usable checkpoint.
 func GiveUp(cl *session.Client) bool {
 	v := coverOf(cl)
 	if v == nil || !v.isAnchored || cl.Kept.Exposed || cl.Executing {

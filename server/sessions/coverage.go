@@ -14,59 +14,65 @@ import (
 	"valkey/server/strict/barrier"
 )
 
-// Coverage holds one server's table of receipts and, on a primary, the covers of its sessions. The engine lock guards
-// it.
+// Coverage lets client sessions survive a crash of the primary. It holds one server's table of receipts (records of
+// which requests have run) and, on a primary, the [cover] of each session, which makes them. The engine lock guards it.
 type Coverage struct {
 	Options
 	table receipts.Table
-	// breaks is History.Breaks when the table was last checked. If that count changes, the table is no longer valid.
+	// breaks is History.Breaks as of the last checkHistory. A change means that the data no longer follows from the
+	// earlier replication stream, which invalidates table.
 	breaks uint64
-	// backlog has the Pub/Sub messages that were published while the table was active.
+	// backlog has the Pub/Sub messages that were published while c.table was active, for sessions that are recovered after
+	// a crash.
 	backlog backlog
 
-	// isWanted is true once any session has asked for receipts.
+	// isWanted is true once any session has asked for receipts: records of which requests have run, which let it survive a
+	// crash of the primary.
 	isWanted bool
-	// sinceMs is when a session first asked for receipts, or when the server was promoted if that is later.
+	// sinceMs is when a session first asked for crash protection, or when the server was promoted if that is later.
 	sinceMs clock.Instant
 
 	// The fields from leading to leftAt are used only on a primary.
 
-	// leading is set while this server is the primary and has begun its own tenure in the table.
+	// leading is set while this server is the primary and has recorded that in c.table; see lead.
 	leading state.Set
 	message receipts.Message
-	// committed is the committed point of the stream, beyond which no anchor may lie. Its Tenure is 0 until a part of this
-	// server's tenure has been committed.
+	// committed is how far the replication stream is committed. No session may be given a recovery point (anchor) beyond
+	// it. Its Tenure is 0 until some of the stream that this server has produced as primary is committed.
 	committed keep.Point
-	// isCurrent is true if committed belongs to the current tenure.
+	// isCurrent is true if c.committed lies in the part of the stream that this server has produced as the current
+	// primary.
 	isCurrent bool
 	covers    map[receipts.Key]*cover
-	// awaiting lists the covers whose next anchor waits for an offset that is not committed yet.
+	// awaiting lists the crash-protected sessions whose next anchor (the point from which a session could resume
+	// elsewhere) waits for its replication offset to be committed.
 	awaiting []*cover
-	// uncovered is true if some live session may have asked for receipts but have no cover.
+	// uncovered is true if some live session may have asked for crash protection (see [cover]) but not have it.
 	uncovered bool
 	expiryMs  clock.Instant
 	outage    outage
 	running   running
 
-	// leftAt is the offset at which the server was demoted, until it has told its replicas to end their tables. Otherwise
-	// it is 0.
+	// leftAt is the replication offset at which the server was demoted, until it has told its replicas to drop their
+	// records of which session requests have run. Otherwise it is 0.
 	leftAt int64
-	// scripts holds the arguments that a replica has yet to pass to Scripts.Import.
+	// scripts holds the updates of the primary's script cache that a replica has yet to pass to Scripts.Import.
 	scripts [][]byte
-	// long collects the pieces of a long message on a replica. It is nil unless more pieces are expected.
+	// long collects, on a replica, a receipts.Message that arrives in pieces. It is nil unless more pieces are expected.
 	long []byte
 
-	// recovered and unproven count the sessions from a lost primary that continued, and that were closed for lack of
-	// proof.
+	// recovered counts the sessions from a lost primary that continued here. unproven counts those that were closed
+	// because it could not be proved which of their requests had run.
 	recovered, unproven uint64
-	// warningMs is the earliest time for refuseRepeat's next log line.
+	// warningMs is the earliest time at which refuseRepeat may log its rate-limited warning again.
 	warningMs clock.Instant
 }
 
 const (
-	// tenureIDs is the number of possible random ids for a tenure. Each anchor carries such an id.
+	// tenureIDs is the number of possible random ids for a tenure (one server's time as primary). Each recovery point
+	// (anchor) of a session carries such an id.
 	tenureIDs = 1 << 48
-	// expiryEveryMs is the interval between scans for expired receipts.
+	// expiryEveryMs is the interval between scans for expired receipts (records of which session requests have run).
 	expiryEveryMs = 5000
 )
 
@@ -91,17 +97,20 @@ func (c *Coverage) isStrict() bool { return c.Engine.Config.MinSyncReplicas > 0 
 
 func (c *Coverage) barrier() *barrier.Barrier { return barrier.Of(&c.Engine.Parts) }
 
-// canCover reports whether a session can get its first anchor now.
+// canCover reports whether a session's crash protection (see [cover]) can start now: this server is the primary, and
+// some of its own replication stream is committed.
 func (c *Coverage) canCover() bool { return c.isLeading() && c.isCurrent }
 
-// want notes that a session has asked for receipts.
+// want notes that a session has asked for receipts: records of which requests have run, which let it survive a crash of
+// the primary.
 func (c *Coverage) want() {
 	if !c.isWanted {
 		c.isWanted, c.sinceMs = true, c.Engine.Now()
 	}
 }
 
-// step runs at the end of a batch. It returns when it must run next, or 0.
+// step does the periodic work of the sessions' crash protection, at the end of a batch of commands. It returns when it
+// must run next, or 0.
 func (c *Coverage) step(nowMs clock.Instant) (nextMs clock.Instant) {
 	if !c.isWanted && !c.table.Active() {
 		return 0
@@ -117,7 +126,8 @@ func (c *Coverage) step(nowMs clock.Instant) (nextMs clock.Instant) {
 		c.reset()
 		return 0
 	case !c.isLeading():
-		// Wait until the server serves. A restarted primary never does, and so never overwrites its replicas' tables.
+		// Wait until strict mode lets the server serve clients. It never lets a restarted primary, which therefore cannot
+		// overwrite its replicas' records of which session requests have run.
 		if !c.barrier().Serving() {
 			return 0
 		}
@@ -137,7 +147,8 @@ func (c *Coverage) step(nowMs clock.Instant) (nextMs clock.Instant) {
 	return c.watchOutage(nowMs)
 }
 
-// checkHistory resets the table if the data has changed other than by the replication stream, as in a full sync.
+// checkHistory discards the records of which session requests have run if the data has changed other than by the
+// replication stream, as in a full sync.
 func (c *Coverage) checkHistory() {
 	if h := c.Engine.History; c.breaks != h.Breaks() || h.Voided() {
 		c.breaks = h.Breaks()
@@ -145,7 +156,7 @@ func (c *Coverage) checkHistory() {
 	}
 }
 
-// reset ends all covers, and empties the table.
+// reset stops crash protection for every session (see [cover]) and discards the records of which requests have run.
 func (c *Coverage) reset() {
 	if !c.table.Active() {
 		return
@@ -162,7 +173,8 @@ func (c *Coverage) reset() {
 	c.followTable()
 }
 
-// lead begins this primary's tenure in the table, and sends the table to the replicas.
+// lead marks in c.table, which tracks the session requests that have run, that this server has begun its time as
+// primary. It then sends the table to the replicas.
 func (c *Coverage) lead() {
 	e := c.Engine
 	c.beginTenure()
@@ -183,7 +195,8 @@ func (c *Coverage) resign() {
 	c.Engine.Scripts().Watch(nil)
 }
 
-// followTable starts or stops recording Pub/Sub messages in the backlog, according to whether the table is active.
+// followTable starts or stops recording Pub/Sub messages in c.backlog. They are recorded only while c.table, which
+// tracks the session requests that have run, is active.
 func (c *Coverage) followTable() {
 	switch subs := &c.Engine.Front.PubSub; {
 	case !c.table.Active():
@@ -193,7 +206,8 @@ func (c *Coverage) followTable() {
 	}
 }
 
-// followCommit updates the committed point, and wakes the sessions that have an anchor due.
+// followCommit records how far the replication stream is committed, and wakes the sessions whose next recovery point
+// (anchor) was waiting for that.
 func (c *Coverage) followCommit() {
 	point, isCurrent := c.table.Point(c.barrier().Committed())
 	if !isCurrent {
@@ -216,8 +230,8 @@ func (c *Coverage) followCommit() {
 
 func (c *Coverage) isCommitted(offset int64) bool { return uint64(offset) <= c.committed.Offset }
 
-// coverAll covers the live sessions that have asked for receipts but have no cover, because they began or lost it while
-// the server could not give one.
+// coverAll starts crash protection (see [cover]) for the live sessions that have asked for it but lack it, because they
+// began, or lost it, at a time when the server could not provide it.
 func (c *Coverage) coverAll() {
 	c.uncovered = false
 	for cl := range c.Engine.Front.Clients.All {
@@ -229,7 +243,8 @@ func (c *Coverage) coverAll() {
 	}
 }
 
-// promoted continues the table of the former primary, if the server has one.
+// promoted is called when the server has become the primary. It takes over the former primary's records of which
+// session requests have run, if it has them.
 func (c *Coverage) promoted() {
 	c.sinceMs = c.Engine.Now()
 	c.checkHistory()
@@ -241,8 +256,8 @@ func (c *Coverage) promoted() {
 	}
 }
 
-// Following is called just before the primary becomes a replica. Sessions with uncommitted replies are sent to the
-// successor at once, since only it knows their outcome.
+// Following is called just before the primary becomes a replica. Sessions with uncommitted replies are sent to the new
+// primary at once, since only that server knows whether their requests took effect.
 func (c *Coverage) Following() {
 	if !c.isLeading() {
 		return
@@ -258,8 +273,8 @@ func (c *Coverage) Following() {
 	c.leftAt = c.Engine.History.Offset()
 }
 
-// Release is called when a front port has finished with the session that has this ticket, so its receipts can be
-// dropped.
+// Release is called when a front port (proxy) has finished with the session that ticket identifies, so that the records
+// of which of its requests have run can be dropped.
 func (c *Coverage) Release(ticket keep.Ticket) {
 	switch key := keyOf(ticket); {
 	case c.covers[key] != nil:
@@ -269,7 +284,7 @@ func (c *Coverage) Release(ticket keep.Ticket) {
 	}
 }
 
-// Status returns the fields on receipts for INFO.
+// Status returns the INFO fields on the sessions' crash protection.
 func (c *Coverage) Status() engine.Receipts {
 	return engine.Receipts{
 		Covered: len(c.covers), Sessions: c.table.Len(), Bytes: c.table.Bytes(), Recovered: c.recovered, Unproven: c.unproven,

@@ -127,7 +127,8 @@ func deadlineOf(cl *session.Client) clock.Instant {
 	return 0
 }
 
-// Leaving reports whether a front port may not yet have read a session's hand-over, which exiting now could lose.
+// Leaving reports whether a front port may not yet have read the state of a session that was handed back to it. Exiting
+// now could lose that state.
 func (k *Keeper) Leaving() bool {
 	if k.engine.Now()-k.leftMs >= farewellMs {
 		return false

@@ -12,19 +12,20 @@ import (
 	"valkey/internal/clock"
 )
 
-// arrival is a session in its handshake. It implements session.Arrival.
+// arrival is a session from a front port that is still in its handshake. It implements session.Arrival.
 type arrival struct {
 	keeper *Keeper
 	conn   *netloop.Conn
 	client *session.Client
 	isNew  bool
-	// recovery is nil unless the session comes from a lost primary.
+	// recovery is nil unless the session is recovering from the loss of its previous primary.
 	recovery *recovery
 	// isParked is true while the greeting, the front port's first request, has not been answered.
 	isParked bool
 }
 
-// parkedLookMs is how often parked greetings are checked, in addition to each advance of the committed offset.
+// parkedLookMs is how often the front ports' waiting first requests (greetings) are checked. They are also checked
+// whenever the committed offset advances.
 const parkedLookMs = 50
 
 // greet handles a front port's first request, KEEPSESSION. It reports false if that is malformed or unsupported here,
@@ -89,7 +90,8 @@ func (k *Keeper) begin(conn *netloop.Conn, cl *session.Client, word string, term
 	}
 }
 
-// Continue implements session.Arrival.
+// Continue answers the front port's waiting first request, if the server is now ready to. It implements
+// session.Arrival.
 func (a *arrival) Continue() {
 	k, cl := a.keeper, a.client
 	if !a.isParked || cl.CloseAfter || cl.CloseASAP || a.mustWait() {
@@ -116,9 +118,9 @@ func (a *arrival) Continue() {
 	a.isParked = false
 }
 
-// mustWait reports whether the greeting must stay parked because the server cannot give the session an anchor yet. A
-// recovery with outstanding requests waits for as long as that takes. Any other session is accepted after half of its
-// WaitMs, so that a server that never serves can tell it why.
+// mustWait reports whether the front port's first request must keep waiting, because the server cannot yet protect the
+// session against a crash. A recovery with outstanding requests waits for as long as that takes. Any other session is
+// accepted after half of its WaitMs, so that a server that never serves can tell the client why.
 func (a *arrival) mustWait() bool {
 	c, waitMs := &a.keeper.Coverage, a.client.Kept.WaitMs
 	switch {
@@ -130,7 +132,8 @@ func (a *arrival) mustWait() bool {
 	return !c.canCover() && c.Engine.Now().MsSince(c.sinceMs) < waitMs/2
 }
 
-// wakeParked wakes the sessions whose greetings can now be answered. It returns when it must run next, or 0.
+// wakeParked wakes the sessions whose waiting first requests (greetings) can now be answered. It returns when it must
+// run next, or 0.
 func (k *Keeper) wakeParked(nowMs clock.Instant) (nextMs clock.Instant) {
 	if len(k.parked) == 0 {
 		return 0
@@ -149,7 +152,8 @@ func (k *Keeper) wakeParked(nowMs clock.Instant) (nextMs clock.Instant) {
 	return k.parkedLookMs
 }
 
-// parkedView is the state, other than time, that parked greetings wait on. A change triggers a new check.
+// parkedView is the state, other than time, that determines whether a front port's waiting first requests (greetings)
+// can be answered. When it changes, they are checked again.
 type parkedView struct {
 	committed  keep.Point
 	mayRecover bool

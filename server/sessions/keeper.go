@@ -16,31 +16,34 @@ import (
 type Options struct {
 	Engine *engine.Engine
 	Log    *shell.Log
-	// SendAside sends the concatenation of parts as one message to the replicas that take receipts. See repl.Aside.Add.
+	// SendAside sends the concatenation of parts as one message to the replicas that accept receipts (records of which
+	// session requests have run). See repl.Aside.Add.
 	SendAside func(parts ...[]byte)
 }
 
-// Keeper manages the kept sessions of one server. The engine lock guards it.
+// Keeper manages one server's kept sessions: client connections that a front port (a proxy) moves from one primary to
+// the next. The engine lock guards it.
 type Keeper struct {
 	engine *engine.Engine
 	// process is a random number that identifies this process; see session.Kept.Process.
 	process uint64
-	// used is true once any front port has brought a session.
+	// used is true once any front port (proxy) has opened a kept session on this server.
 	used bool
 
 	// failingOver is set while a FAILOVER is running.
 	failingOver state.Set
-	// leftMs is when sessions were last handed over.
+	// leftMs is when this server last handed its sessions back to their front ports, to move to another primary.
 	leftMs clock.Instant
 
-	// expected is true if this replica's primary has announced that it may hand sessions over.
+	// expected is true if this replica's primary has announced a failover, in which its sessions may move to this server.
 	expected bool
 	// journalEndMs is when a new primary drops its journal of Pub/Sub messages; see journalMs.
 	journalEndMs clock.Instant
 
-	// parked lists the arriving sessions whose greetings wait for the server to serve.
+	// parked lists the arriving sessions whose handshake is on hold until the server can serve them.
 	parked []*arrival
-	// parkedView is the state at the last check of parked, and parkedLookMs is the time of the next check.
+	// parkedView is the server's state when the parked sessions were last checked, and parkedLookMs is the time of the
+	// next check.
 	parkedView   parkedView
 	parkedLookMs clock.Instant
 

@@ -5,22 +5,23 @@ import (
 	"valkey/internal/clock"
 )
 
-// outage is a time in which a primary in strict mode does not serve. Its covered sessions wait, each for as long as its
-// front port allows, and are then refused like all other clients.
+// outage is a time in which a primary in strict mode does not serve. Sessions with crash protection (see [cover]) wait,
+// each for as long as its front port allows, and are then refused like all other clients.
 type outage struct {
 	// number counts the outages, and so identifies the current one.
 	number uint32
-	// lookMs is when the covered sessions are next checked. It is 0 while the server serves.
+	// lookMs is when the crash-protected sessions are next checked for having waited too long. It is 0 while the server
+	// serves.
 	lookMs clock.Instant
 	// isLong is true once the server has begun to refuse commands in this outage.
 	isLong bool
 }
 
-// outageLookMs is the interval between checks of all covered sessions during an outage.
+// outageLookMs is the interval between checks of the crash-protected sessions while the primary does not serve.
 const outageLookMs = 100
 
-// watchOutage ends the covers of the sessions that have waited for their full WaitMs. It returns when it must run next,
-// or 0.
+// watchOutage ends crash protection for the sessions that have waited their full WaitMs for the primary to serve, so
+// that their commands are refused. It returns when it must run next, or 0.
 func (c *Coverage) watchOutage(nowMs clock.Instant) (nextMs clock.Instant) {
 	o, barrier := &c.outage, c.barrier()
 	switch {
@@ -49,7 +50,8 @@ func (c *Coverage) watchOutage(nowMs clock.Instant) (nextMs clock.Instant) {
 	return o.lookMs
 }
 
-// emptyCache tells a tracking client to empty its cache, as a new primary may be changing the keys.
+// emptyCache tells a client that uses client-side caching to empty its cache, as a new primary may be changing the
+// keys.
 func (c *Coverage) emptyCache(cl *session.Client) {
 	if t := cl.Tracking; t != nil && t.Redirect == 0 || cl.Kept.Target {
 		c.Engine.Front.InvalidateAll(cl)

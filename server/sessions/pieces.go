@@ -5,13 +5,16 @@ import (
 	"strconv"
 )
 
-// A long receipts.Message is sent in pieces. That keeps a replica's input buffer small, and lets it check once, before
-// the first piece, whether it has the memory for the whole.
+// A long receipts.Message (what a primary tells its replicas about the session requests that have run) is sent in
+// pieces. That keeps a replica's input buffer small, and lets the replica check once, before the first piece, whether
+// it has the memory for the whole.
 
-// pieceBytes is the size of a piece. It is large enough that repl.Aside refers to a piece instead of copying it.
+// pieceBytes is the size of the pieces in which a long message is sent to replicas. It is large enough that repl.Aside
+// refers to a piece instead of copying it.
 const pieceBytes = 2 << 20
 
-// inPieces splits a receipts.Message into an asideLong message and asidePiece messages, each as a list of parts.
+// inPieces splits a long receipts.Message for sending to replicas: first an asideLong message with the total length,
+// then one asidePiece message per piece. Each is returned as a list of byte slices.
 func inPieces(message []byte) [][][]byte {
 	all := [][][]byte{{asideLong, strconv.AppendInt(nil, int64(len(message)), 10)}}
 	for piece := range slices.Chunk(message, pieceBytes) {
@@ -20,8 +23,8 @@ func inPieces(message []byte) [][][]byte {
 	return all
 }
 
-// beginLong allocates the buffer for a long message. A replica that lacks the memory drops its table rather than risk
-// being killed.
+// beginLong allocates the buffer for a message that arrives in pieces. A replica that lacks the memory discards its
+// records of which session requests have run, rather than risk being killed.
 func (c *Coverage) beginLong(length []byte) {
 	c.long = nil
 	n, err := strconv.ParseUint(string(length), 10, 31)

@@ -6,16 +6,17 @@ import (
 	"valkey/server/sessions/receipts"
 )
 
-// portrait caches the last description of a covered session's state, so that it is not rebuilt for every command.
+// portrait caches the last serialized state of a crash-protected session, so that it is not rebuilt for every command.
 type portrait struct {
-	// state is nil until the session has first been described.
+	// state is the session's last serialized state, or nil before the first call of describe.
 	state       *receipts.State
 	description session.Description
 	// takenThen is how many bytes of the session's input had been consumed when state was made.
 	takenThen uint64
 
 	mayGetEvents bool
-	// mayDescribeMany is true if no state with more than manySubscriptions has been made since the last Tend.
+	// mayDescribeMany rate-limits the serialization of a session that has more than manySubscriptions. It is cleared by
+	// such a serialization, and set again by the periodic call of Tend.
 	mayDescribeMany bool
 }
 
@@ -23,8 +24,8 @@ type portrait struct {
 // client that subscribes to one channel after another would otherwise cost quadratic time.
 const manySubscriptions = 64
 
-// describe returns the session's state after the first taken bytes of its input. It returns nil if the session could
-// not continue on another server.
+// describe returns the session's state as of the point where taken bytes of its input have been consumed. It returns
+// nil if the session could not continue on another server.
 func (v *cover) describe(taken uint64) *receipts.State {
 	e, cl := v.all.Engine, v.client
 	if cl.Kept.Pinned || cl.IsMonitor || cl.Replica != nil {
@@ -68,8 +69,8 @@ func (v *cover) replay(taken uint64) uint64 {
 	return taken - max(v.takenThen, cl.Kept.MultiStart)
 }
 
-// sealedState returns the session's state for a receipt, encrypted with its ticket. It returns noState if the session
-// cannot move, or is being closed and so may have lost its reply.
+// sealedState returns the session's state for replicas, encrypted with the session's secret ticket. It returns noState
+// if the session cannot move to another server, or is being closed and so may have lost its reply.
 func (v *cover) sealedState() *receipts.State {
 	if v.client.CloseASAP {
 		return noState

@@ -10,28 +10,31 @@ import (
 	"valkey/server/sessions/receipts"
 )
 
-// recovery tracks a session from a lost primary, from its greeting to the end of its state script.
+// recovery tracks a session whose previous primary was lost, from the front port's first request until the commands
+// that rebuild its state have run.
 type recovery struct {
 	question *keep.Recovery
 	key      receipts.Key
 	found    receipts.Finding
-	// isProven is true if the table proves which of the session's requests have run. Without proof, only an idle session
-	// continues.
+	// isProven is true if this server's receipts (replicated records of the session's progress) prove which of its
+	// requests have run. Without proof, only an idle session continues.
 	isProven bool
-	// user is the ACL user that the session's receipt was made under, if it has one.
+	// user is the ACL user named in the session's receipt (the record of which requests have run), if it has one.
 	user string
-	// residue is the session.Residue as JSON, or nil until the state script has delivered it.
+	// residue is the session's state that no command can set (a session.Residue, as JSON), or nil until the front port has
+	// sent it.
 	residue []byte
 }
 
-// mayRecover reports whether the table's answers are final: the in-sync replicas have all that this primary has
-// inherited, and no other server can lead.
+// mayRecover reports whether this primary can say for certain which requests of a recovering session have run: the
+// in-sync replicas have all that it inherited from the previous primary, and no other server can be primary.
 func (c *Coverage) mayRecover() bool { return c.canCover() && c.barrier().Serves() && !c.Engine.Busy() }
 
-// find looks r's session up in the table, and stores the result in r. It reports false if the answer must wait for a
-// commit.
+// find looks up which requests of r's session have run, and stores the result in r. It reports false if the answer must
+// wait until their writes are committed.
 func (c *Coverage) find(r *recovery) (isFinal bool) {
-	// The session's old connection is still here, so only the link was lost. Its remaining input must not run.
+	// The session's old connection is still open here, so this server did not crash: only the front port's connection to
+	// it broke. The old connection's remaining input must not run.
 	if v := c.covers[r.key]; v != nil {
 		c.Engine.Front.Kill(v.client)
 	}
@@ -51,13 +54,14 @@ func (c *Coverage) find(r *recovery) (isFinal bool) {
 	return true
 }
 
-// outcome returns the encoded answer to the recovery's greeting.
+// outcome returns the encoded answer to the front port's request to recover the session.
 func (r *recovery) outcome() []byte {
 	o := keep.Outcome{Ran: r.found.Ran, StateBytes: uint64(len(r.found.State))}
 	return append(o.Append(nil), r.found.State...)
 }
 
-// check returns an error if a recovering session, whose state script has run, may not continue.
+// check returns an error if a session that is recovering from a crash may not continue. The commands that rebuild its
+// state have already run.
 func (c *Coverage) check(r *recovery, cl *session.Client, id uint64) error {
 	front := &c.Engine.Front
 	switch {
@@ -104,8 +108,8 @@ var harmlessAdmin = []string{
 	"slowlog|get", "slowlog|len",
 }
 
-// actsOutsideStream reports whether a request may have an effect that is not replicated, so that no receipt shows
-// whether it has run. Such a request must not be run again: a SHUTDOWN would stop the new primary too.
+// actsOutsideStream reports whether a request may have an effect that is not replicated, so that the next primary
+// cannot tell whether it has run. Such a request must not be run again: a SHUTDOWN would stop the new primary too.
 func actsOutsideStream(catalog *command.Catalog, cl *session.Client, argv [][]byte) bool {
 	cmd, known := catalog.Find(argv)
 	switch {
@@ -129,8 +133,8 @@ func isExternal(cmd *command.Decl) bool {
 // warningEveryMs limits how often refuseRepeat logs, since any client can trigger it by posing as a front port.
 const warningEveryMs = 10_000
 
-// refuseRepeat closes a session instead of running a request that a lost primary may have run, and that no receipt
-// shows.
+// refuseRepeat closes a session instead of running a request that a lost primary may already have run without leaving
+// any replicated record of it.
 func (c *Coverage) refuseRepeat(cl *session.Client) {
 	c.unproven++
 	if now := c.Engine.Now(); now >= c.warningMs {

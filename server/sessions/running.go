@@ -7,11 +7,11 @@ import (
 	"valkey/server/sessions/receipts"
 )
 
-// running lets other goroutines see which covered session is executing in the engine. A turn is the session's part of
-// one batch, including any time for which its script has yielded.
+// running lets other goroutines see which crash-protected session (see [cover]) is executing in the engine. A turn is
+// one session's share of a batch, including any time for which its script has yielded.
 type running struct {
 	cover atomic.Pointer[cover]
-	// number counts the turns.
+	// number counts how many times a session has started to execute.
 	number atomic.Uint64
 }
 
@@ -23,15 +23,16 @@ func (v *cover) Begins() {
 	}
 }
 
-// endTurn ends the turn of v's session, or of any session if v is nil.
+// endTurn records that v's session is no longer the one executing in the engine; a nil v stands for any session. It
+// does nothing while a script has yielded.
 func (c *Coverage) endTurn(v *cover) {
 	if now := c.running.cover.Load(); now != nil && (v == nil || v == now) && !c.Engine.Busy() {
 		c.running.cover.Store(nil)
 	}
 }
 
-// Running returns the key, in hexadecimal, of the covered session that is executing, or "". number differs for each of
-// its turns. It needs no lock.
+// Running returns the key, in hexadecimal, of the crash-protected session (see [cover]) that is executing, or "".
+// number changes each time a session starts to execute. It needs no lock.
 func (c *Coverage) Running() (session string, number uint64) {
 	v := c.running.cover.Load()
 	if v == nil {
@@ -40,8 +41,9 @@ func (c *Coverage) Running() (session string, number uint64) {
 	return hex.EncodeToString(v.key[:]), c.running.number.Load()
 }
 
-// condemn marks a session, named by the former primary's Running, to be closed when it arrives here or at a later
-// primary.
+// condemn marks a session whose command kept the former primary busy until it was replaced. The session is closed when
+// it arrives here or at a later primary, so that the command does not run again. session is a key from
+// [Coverage.Running].
 func (c *Coverage) condemn(session string) {
 	key, err := hex.DecodeString(session)
 	if err != nil || len(key) != len(receipts.Key{}) || !c.isLeading() {

@@ -28,8 +28,8 @@ func cipherOf(t keep.Ticket) cipher.AEAD {
 	return aead
 }
 
-// seal encrypts a session's state script, which contains passwords, with its ticket. user is the ACL user that the
-// script logs in as.
+// seal encrypts a session's state script, the commands that recreate the session, because it contains passwords. The
+// key is the session's secret ticket t. user is the ACL user that the script logs in as.
 func seal(t keep.Ticket, user string, state []byte) []byte {
 	return cipherOf(t).Seal(nil, nil, resp.AppendCommand(nil, []byte(user), state), nil)
 }

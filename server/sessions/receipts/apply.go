@@ -34,18 +34,18 @@ func (t *Table) apply(a applier) error {
 	return nil
 }
 
-// applier reads one message into a table.
+// applier applies one [Message] to a [Table] of receipts, the records of which session requests have run.
 type applier struct {
 	fields
 	table *Table
 	nowMs int64
-	// isLasting is true if the message's bytes never change, so the table may refer to them.
+	// isLasting is true if the message's bytes never change, so that they can be stored without copying.
 	isLasting bool
 
 	key Key
-	// record is the record of the session with key, or nil while that has no receipt.
+	// record holds the receipts of the session identified by key. It is nil until that session has a [receipt].
 	record *record
-	// state is the state for the session's next receipt, if hasState is set.
+	// state is the session's connection state, to be stored with its next [receipt]. It is valid if hasState is set.
 	state []byte
 
 	hasKey, hasState bool

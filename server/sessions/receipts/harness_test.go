@@ -13,7 +13,8 @@ const requestBytes, effectBytes = 10, 100
 
 var plainState = &State{Sealed: []byte("state")}
 
-// primary is a server that makes receipts, with one replica that gets every message at once.
+// primary simulates a server that makes receipts (records of which session requests have run), with one replica that
+// gets every message at once.
 type primary struct {
 	t              testing.TB
 	table, replica Table
@@ -22,7 +23,7 @@ type primary struct {
 	offset, committed, nowMs int64
 }
 
-// lead returns a primary that has begun a tenure on table, and has committed its first effect.
+// lead returns a new primary that has taken over table at offset, and has committed its first write.
 func lead(t testing.TB, table Table, id uint64, offset int64) *primary {
 	t.Helper()
 	p := &primary{t: t, table: table, offset: offset + effectBytes}
@@ -64,7 +65,7 @@ func (p *primary) commit() {
 	p.publish()
 }
 
-// session is a covered session, with the anchor that its front port has.
+// session is a crash-protected session, with the anchor (resume point) that its front port has.
 type session struct {
 	p        *primary
 	key      Key
@@ -76,7 +77,7 @@ type session struct {
 	recovery keep.Recovery
 }
 
-// open returns a new session that has got its first anchor.
+// open returns a new session that already has its first anchor (a point from which it can survive a crash).
 func (p *primary) open(key byte) *session {
 	s := &session{p: p, key: Key{key}, trail: NewTrail(Key{key}, p.offset), limit: keep.CarriedMax, state: plainState}
 	s.settle()
@@ -103,7 +104,7 @@ func (s *session) send() {
 
 func (s *session) cut() { s.trail.Cut(Cut{Taken: s.taken, Offset: s.p.offset}, &s.unsent) }
 
-// anchor gives the front port the next anchor, if one is due.
+// anchor gives the front port the next anchor (a checkpoint from which the session can survive a crash), if one is due.
 func (s *session) anchor() (c keep.Checkpoint, ok bool) {
 	point, _ := s.p.table.Point(s.p.committed)
 	if _, c, ok = s.trail.Anchor(point, s.p.nowMs); ok {
@@ -114,7 +115,7 @@ func (s *session) anchor() (c keep.Checkpoint, ok bool) {
 
 func (s *session) confirm() { s.trail.Confirm(s.trail.Anchors()) }
 
-// settle gives the session an anchor after all that it has done, and lets the front port confirm it.
+// settle gives the session an anchor (resume point) after all that it has done, and lets the front port confirm it.
 func (s *session) settle() {
 	s.cut()
 	s.p.commit()
@@ -123,7 +124,8 @@ func (s *session) settle() {
 	s.confirm()
 }
 
-// answer summarizes a Finding. The zero value means that there is no proof.
+// answer summarizes a [Finding], the table's report of which requests of a session have run. The zero value means that
+// the table could not tell.
 type answer struct {
 	proven   bool
 	requests uint64
@@ -151,7 +153,7 @@ func (p *primary) successor(offset int64) *primary {
 	return next
 }
 
-// wantFrom checks that primary p answers the session's recovery with want.
+// wantFrom checks that primary p gives the answer want when asked which of the session's requests have run.
 func (s *session) wantFrom(p *primary, want answer) {
 	p.t.Helper()
 	if got := s.ask(&p.table, p.offset); got != want {
@@ -159,7 +161,8 @@ func (s *session) wantFrom(p *primary, want answer) {
 	}
 }
 
-// wantAt ends the batch, and checks that the replica, if promoted at offset, answers the session's recovery with want.
+// wantAt ends the batch, and checks that the replica, if promoted at offset, gives the answer want when asked which of
+// the session's requests have run.
 func (s *session) wantAt(offset int64, want answer) {
 	s.p.t.Helper()
 	s.p.publish()

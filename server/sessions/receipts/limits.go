@@ -3,25 +3,29 @@ package receipts
 import "valkey/frontend/keep"
 
 const (
-	// BytesMax is the size at which a table counts as full.
+	// BytesMax is the size in bytes at which a [Table] counts as full.
 	BytesMax = 128 << 20
-	// repliesMax is how many bytes of one session's replies a table takes, and repliesMaxFull how many a full one does.
-	// A session with more is closed if its primary dies before the front port has them.
+	// repliesMax is how many bytes of one session's replies a Table stores; repliesMaxFull replaces it once the Table is
+	// full. A session with more is closed if its primary dies before the front port has received those replies.
 	repliesMax     = keep.CarriedMax
 	repliesMaxFull = 4 << 10
-	// receiptBytes is the estimated overhead of a session in a table, beside its replies and its state.
+	// receiptBytes is the estimated memory that a Table needs for one session, not counting its replies and its state.
 	receiptBytes = 256
 
-	// AgeMaxMs is how long a table keeps the receipts of a session that has ended without releasing them.
+	// AgeMaxMs is how long a Table keeps the receipts (records of which requests have run) of a session that has ended
+	// without releasing them.
 	AgeMaxMs = 5 * 60_000
-	// AgeMaxFullMs replaces AgeMaxMs in a table that is full.
+	// AgeMaxFullMs replaces AgeMaxMs once a Table has reached BytesMax.
 	AgeMaxFullMs = 10_000
 
-	// tenuresMax is how many tenures a table remembers, and so through how many primaries a session can be recovered.
+	// tenuresMax is how many tenures (one primary's stretch of the replication stream) a Table remembers, and so through
+	// how many primaries a session can be recovered.
 	tenuresMax = 16
-	// cutsMax is how many of a session's cuts may wait for a commit. A further cut replaces the newest.
+	// cutsMax is how many of a session's cuts (points between requests from which it could resume elsewhere) may wait for
+	// the writes before them to be committed. A further cut replaces the newest.
 	cutsMax = 64
-	// unconfirmedMax is how many of a session's unconfirmed anchors a Trail remembers.
+	// unconfirmedMax is how many anchors (points from which a session could resume on another server) a Trail remembers
+	// while they await the front port's confirmation.
 	unconfirmedMax = 4096
 	// bufferKept is the capacity of the largest buffer that is kept for reuse.
 	bufferKept = 64 << 10

@@ -7,40 +7,45 @@ import (
 	"slices"
 )
 
-// Key identifies a session in a table. It is a hash of the session's ticket, which it must not reveal.
+// Key identifies a session in a [Table]. It is a hash of the session's ticket, a secret that the Key must not reveal.
 type Key [16]byte
 
 // Each entry of a message is one of these type bytes, followed by its fields. Numbers are varints, and a text is
 // preceded by its length.
 const (
-	// entryCopy restarts the table as a copy of the sender's. Fields: Table.expired, the number of tenures, and each one's
+	// entryCopy resets the receiver's [Table], which the following entries refill as a copy of the sender's. Its fields
+	// are Table.expired, the number of tenures (stretches of the replication stream, one per primary), and each tenure's
 	// id and start.
 	entryCopy = 'C'
-	// entryEnd empties the table, as the primary makes no more receipts.
+	// entryEnd discards all receipts (records of which session requests have run), as the primary makes no more.
 	entryEnd = 'E'
 	// entryCommitted has the offset up to which the stream is committed.
 	entryCommitted = 'O'
 	// entrySession has the Key of the session that the following entries concern.
 	entrySession = 'K'
-	// entryState has the sealed state, as a text, for the receipts that follow.
+	// entryState has the session's encrypted connection state, length-prefixed. It applies to the entryReceipt entries
+	// that follow.
 	entryState = 'S'
-	// entryReceipt has a receipt's number, end, taken and output, then how much output the front port has confirmed, then
-	// the replies as a text.
+	// entryReceipt records how far a session has run. It holds the fields number, end, taken and output of a [receipt],
+	// then how much output the proxy has confirmed, then the length-prefixed replies.
 	entryReceipt = 'R'
-	// entryForget drops the session's receipts, which the front port no longer needs.
+	// entryForget drops the session's receipts (records of which requests have run), as the proxy that keeps the session
+	// no longer needs them.
 	entryForget = 'F'
-	// entryExpire drops the session's receipts although the front port may still need them.
+	// entryExpire drops the session's receipts (records of which requests have run), although the proxy that keeps the
+	// session may still need them.
 	entryExpire = 'X'
 )
 
 // commitBytes is the largest size of an entryCommitted. That entry ends a message, so space is reserved for it to avoid
-// reallocating a long one.
+// reallocating a long message.
 const commitBytes = 1 + binary.MaxVarintLen64
 
-// Message holds the changes that one batch of a primary makes to the tables. The zero value is empty.
+// Message holds the changes that one batch of commands on a primary makes to every server's [Table] of receipts
+// (records of which session requests have run). The zero value is empty.
 type Message struct {
 	bytes []byte
-	// session is the key in the last entrySession, if hasSession is set.
+	// session identifies the session named by the message's last entrySession. It is valid if hasSession is set.
 	session    Key
 	hasSession bool
 }
@@ -63,17 +68,19 @@ func (m *Message) Reset() {
 // Commit adds an entry that says that every in-sync replica has the stream up to offset.
 func (m *Message) Commit(offset int64) { m.add(entryCommitted, uint64(offset)) }
 
-// End adds an entry that empties the tables, as writes without receipts may follow.
+// End adds an entry that makes every server discard its receipts (records of which session requests have run), since
+// later writes may have none.
 func (m *Message) End() { m.add(entryEnd) }
 
-// Forget adds an entry that drops the receipts of a session whose front port will never ask for them.
+// Forget adds an entry that drops a session's receipts (records of which requests have run), once its proxy will never
+// ask for them.
 func (m *Message) Forget(key Key) {
 	m.turnTo(key)
 	m.add(entryForget)
 }
 
-// Condemn adds a receipt that keeps a session from being recovered, whatever its anchor, on any server whose data
-// includes offset.
+// Condemn adds an entry that makes a session unrecoverable, from any resume point, on every server whose data includes
+// offset.
 func (m *Message) Condemn(key Key, offset int64) {
 	m.turnTo(key)
 	m.state(nil)
@@ -97,8 +104,8 @@ func (m *Message) state(state []byte) {
 	m.bytes = append(m.bytes, state...)
 }
 
-// receipt appends the header of a receipt. The caller must then append the given number of bytes of replies, which end
-// at r.output.
+// receipt appends the fixed fields of r, a record of how far a session has run. The caller must then append the
+// session's last replies bytes of output, up to position r.output.
 func (m *Message) receipt(r receipt, confirmed, replies uint64) {
 	m.add(entryReceipt, r.number, uint64(r.end), r.taken, r.output, confirmed, replies)
 	m.bytes = slices.Grow(m.bytes, int(replies)+commitBytes)

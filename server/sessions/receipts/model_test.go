@@ -13,12 +13,12 @@ type modelled struct {
 	dice   *rand.Rand
 	output []byte
 	writes []modelledWrite
-	// limited is true if the session's trail may have dropped output.
+	// limited is true if the session's Trail has a size limit, and so may have dropped output.
 	limited bool
 
-	// connection holds the shared parts that the connection has not finished with.
+	// connection holds the shared pieces of output that the simulated connection has not finished with.
 	connection []resp.Shared
-	// parts counts the shared parts that have not been freed.
+	// parts counts the shared pieces of output that have not been freed.
 	parts int
 }
 
@@ -37,7 +37,7 @@ func (m *modelled) text() []byte {
 	return b
 }
 
-// free returns a Done that overwrites b, so that freeing it too early shows up in a receipt.
+// free returns a resp.Shared.Done callback that zeroes b, so that freeing b too early shows up as a corrupt reply.
 func (m *modelled) free(b []byte) func() {
 	m.parts++
 	freed := false
@@ -60,7 +60,7 @@ func (m *modelled) produce() {
 			w.Share(resp.Shared{At: len(w.Buf), Bytes: b, Done: m.free(b)})
 		case 1:
 			w.Share(resp.Shared{At: len(w.Buf), Bytes: b})
-		case 2: // A later part, which may be empty, frees this one.
+		case 2: // The Done of a later piece, which may be empty, frees this one.
 			w.Share(resp.Shared{At: len(w.Buf), Bytes: b})
 			w.Share(resp.Shared{At: len(w.Buf), Bytes: m.text(), Done: m.free(b)})
 		default:
@@ -109,7 +109,8 @@ func (m *modelled) step() {
 	}
 }
 
-// truth returns what the model says that the session has done since its anchor, in data that ends at offset.
+// truth returns what the session has done since its last recovery point (anchor), according to the model, in data that
+// ends at offset.
 func (m *modelled) truth(offset int64) answer {
 	q, found := m.recovery, noEffect
 	for _, w := range m.writes {
@@ -120,7 +121,8 @@ func (m *modelled) truth(offset int64) answer {
 	return found
 }
 
-// check compares the model with the primary's table, and with the table of a successor promoted at a random offset.
+// check compares the model with the primary's table of receipts (records of which requests have run), and with that of
+// a successor promoted at a random offset.
 func (m *modelled) check() {
 	p := m.p
 	offset := p.committed + m.dice.Int64N(p.offset-p.committed+1)
@@ -136,8 +138,8 @@ func (m *modelled) check() {
 	}
 }
 
-// TestAgainstAModel makes sessions take random steps. Every answer must match the model, and each shared part must be
-// freed exactly once.
+// TestAgainstAModel makes sessions take random steps. Every answer must match the model, and each shared piece of
+// output (resp.Shared) must be freed exactly once.
 func TestAgainstAModel(t *testing.T) {
 	for seed := range uint64(100) {
 		dice, p := rand.New(rand.NewPCG(seed, 0)), newPrimary(t)
@@ -163,8 +165,8 @@ func TestAgainstAModel(t *testing.T) {
 	}
 }
 
-// TestAPartOutlastsItsConnectionAndItsTrail checks that a shared part is freed only once both have finished with it, in
-// either order.
+// TestAPartOutlastsItsConnectionAndItsTrail checks that a shared piece of output is freed only once both the connection
+// and the session's Trail have finished with it, in either order.
 func TestAPartOutlastsItsConnectionAndItsTrail(t *testing.T) {
 	for first := range 2 {
 		s, freed := newPrimary(t).open(1), 0

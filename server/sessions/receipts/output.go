@@ -2,8 +2,8 @@ package receipts
 
 import "valkey/frontend/resp"
 
-// output keeps the most recent output that a session has been sent, for as long as a later receipt may have to include
-// it.
+// output keeps the most recent output that a session has been sent, for as long as a later receipt (the replicas'
+// record of the session's requests and replies) may have to include it.
 type output struct {
 	// from and to are the positions of the kept bytes within all of the session's output.
 	from, to uint64
@@ -11,7 +11,7 @@ type output struct {
 	// copied holds, from index head on, the content of the pieces whose bytes field is nil.
 	copied []byte
 	head   int
-	// spent lists the dropped shared parts whose Done has yet to be called.
+	// spent lists the shared pieces of replies that are no longer kept, and whose Done callback has yet to be called.
 	spent []resp.Shared
 }
 
@@ -57,8 +57,9 @@ func (o *output) addCopy(b []byte, wanted uint64) {
 	}
 }
 
-// addPart keeps a reference to a shared part that the connection also holds. The part's Done then runs once both have
-// finished with it, on the same goroutine. An empty part is kept too, since its Done may free the parts before it.
+// addPart keeps a reference to part, a large piece of a reply that the connection also holds without copying it.
+// part.Done then runs once both o and the connection have finished with it, on the same goroutine. An empty part is
+// kept too, since its Done may free the parts before it.
 func (o *output) addPart(part *resp.Shared, wanted uint64) {
 	b := o.advance(part.Bytes, wanted)
 	if len(b) == 0 && (part.Done == nil || len(o.pieces) == 0) {

@@ -12,26 +12,27 @@ type receipt struct {
 	taken uint64
 	// output is the position in the session's output at which the command's reply ends.
 	output uint64
-	// state is the session's sealed state. It is empty if the session cannot continue from here.
+	// state is the session's state, encrypted. It is empty if the session cannot continue from here.
 	state []byte
 }
 
-// record is a table's entry for one session.
+// record holds what a server remembers of one session for a recovery: how far its commands have run, and their replies.
 type record struct {
-	// receipts holds the last committed receipt, and all later ones.
+	// receipts records how far the session had run after each write: the last committed one, and all later ones.
 	receipts []receipt
 	// replies is the session's output from position from up to the last receipt's output.
 	replies []byte
 	from    uint64
-	// state is the state for the next receipt, which stays the same until a message changes it.
+	// state is the session's encrypted state, which goes into each new receipt until a message from the primary changes
+	// it.
 	state     []byte
 	touchedMs int64
 }
 
 func (r *record) bytes() int { return receiptBytes + len(r.replies) + len(r.state) }
 
-// addReplies adds replies, which end at position output. It drops the output before confirmed, which the front port
-// has.
+// addReplies appends replies, which end at position output of the session's reply stream. It drops the bytes before
+// position confirmed, since the front port (the proxy) has received those.
 func (r *record) addReplies(output uint64, replies []byte, confirmed uint64, isLasting bool) {
 	start := output - uint64(len(replies))
 	switch end := r.from + uint64(len(r.replies)); {
@@ -47,7 +48,8 @@ func (r *record) addReplies(output uint64, replies []byte, confirmed uint64, isL
 	}
 }
 
-// add appends a receipt, and drops those that a later committed receipt supersedes.
+// add appends a receipt, which records how far the session has run. It drops the receipts that a later, committed one
+// supersedes.
 func (r *record) add(next receipt, committed int64) {
 	superseded := 0
 	for superseded+1 < len(r.receipts) && r.receipts[superseded+1].end <= committed {
@@ -60,8 +62,8 @@ func (r *record) add(next receipt, committed int64) {
 	r.receipts = append(r.receipts, next)
 }
 
-// keepReplies replaces r.replies by rest, which begins at position from. A short rest is moved to the front of a small
-// buffer, so that the next replies fit after it and a large buffer is freed.
+// keepReplies replaces r.replies by rest, which begins at position from of the session's output. If rest is short, it
+// is copied to the front of a small buffer, so that the next replies fit after it and a large buffer is freed.
 func (r *record) keepReplies(from uint64, rest []byte) {
 	r.from = from
 	switch {
@@ -74,7 +76,7 @@ func (r *record) keepReplies(from uint64, rest []byte) {
 	}
 }
 
-// cutAt drops the receipts whose effects end after offset.
+// cutAt drops the receipts (records of commands that have run) of the writes that end after the replication offset.
 func (r *record) cutAt(offset int64) {
 	r.receipts = slices.DeleteFunc(r.receipts, func(each receipt) bool { return each.end > offset })
 }
@@ -92,7 +94,7 @@ func (r *record) between(from, to uint64) (replies []byte, ok bool) {
 	return r.replies[from-r.from : to-r.from], true
 }
 
-// copyInto adds the entries to m that rebuild the record in another table.
+// copyInto appends to m the entries from which another server can rebuild r.
 func (r *record) copyInto(m *Message) {
 	at := r.from
 	var state []byte

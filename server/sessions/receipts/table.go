@@ -8,25 +8,28 @@ import (
 	"valkey/frontend/keep"
 )
 
-// Table holds the sessions' receipts from a succession of primaries. The zero value is inactive: it proves nothing, and
-// accepts only a message that begins with a copy of another table.
+// Table holds receipts, the records of how far each session's requests have run, from a succession of primaries. The
+// zero value is inactive: it proves nothing, and accepts only a message that begins with a copy of another table.
 //
-// An active table has a receipt for every write of a covered session that is in the server's data, unless the session's
-// front port has a later anchor or the receipt has expired. The caller must reset the table when the data gets a write
-// that was not preceded by a primary's messages. Before a stream without such messages advances the offset at all, the
-// caller must call Lead. Otherwise receipts that arrived ahead of their writes would seem to be valid.
+// An active table has a receipt for every write of a crash-protected session that is in the server's data, unless the
+// receipt has expired or the session's proxy has a later point to resume from (an anchor). The caller must reset the
+// table when the data gets a write that was not preceded by a primary's messages. Before a stream without such messages
+// advances the offset at all, the caller must call Lead. Otherwise receipts that arrived ahead of their writes would
+// seem to be valid.
 type Table struct {
-	// tenures are ordered oldest first. The last is the current primary's.
+	// tenures holds each successive primary's part of the replication stream, oldest first. The last is the current
+	// primary's.
 	tenures []tenure
 	// committed is the primary's committed offset. The table is valid only for data that reaches it.
 	committed int64
-	// expired is an offset above the end of every receipt that has expired.
+	// expired is a replication offset beyond all writes whose receipts have expired. From there on, a missing receipt
+	// proves that a session wrote nothing.
 	expired int64
 	records map[Key]*record
 	bytes   int
 }
 
-// tenure is the part of the stream that one primary has made. It ends where the next one starts.
+// tenure is the part of the replication stream that one primary has produced. It ends where the next one starts.
 type tenure struct {
 	id    uint64
 	start int64
@@ -44,8 +47,9 @@ func (t *Table) Bytes() int { return t.bytes }
 // Has reports whether a session has receipts.
 func (t *Table) Has(key Key) bool { return t.records[key] != nil }
 
-// Lead begins this server's tenure, with the random id, at offset, where its data ends. Receipts for writes that the
-// data lacks are dropped. Replicas then need a Copy.
+// Lead records that this server becomes the primary at offset, where its data ends. id is a random identifier for its
+// period in that role (tenure). Receipts for writes that the data lacks are dropped. Replicas then need a Copy of the
+// table.
 func (t *Table) Lead(id uint64, offset int64) {
 	if offset < t.committed {
 		*t = Table{}
@@ -60,8 +64,9 @@ func (t *Table) Lead(id uint64, offset int64) {
 	t.tenures = append(kept[max(len(kept)+1-tenuresMax, 0):], tenure{id, offset})
 }
 
-// Point returns the point at offset committed in this server's tenure, for use in anchors. It reports false until a
-// part of that tenure is committed, since an in-sync replica may lack the table until then.
+// Point returns the offset committed, qualified by this server's period as the primary, as a position from which a
+// session can resume. It reports false until part of that period's stream is committed, since an in-sync replica may
+// lack the table until then.
 func (t *Table) Point(committed int64) (p keep.Point, ok bool) {
 	if !t.Active() {
 		return p, false
@@ -81,19 +86,21 @@ func (t *Table) includes(p keep.Point, offset int64) bool {
 	return false
 }
 
-// Finding is what a session has done since its anchor. State is nil if it has written nothing.
+// Finding is what a session has done since the last point from which its proxy can resume it (its anchor). State is nil
+// if it has written nothing.
 type Finding struct {
-	// Ran is how many bytes of the input have run, as keep.Outcome counts them.
+	// Ran is how many bytes of the session's input have already run, for keep.Outcome.Ran.
 	Ran uint64
 	// Replies are the replies to those requests. They are valid until the table changes.
 	Replies []byte
 	State   []byte
-	// Offset is how far the session has seen the stream. The finding is final once that is committed.
+	// Offset is the replication offset up to which the session has seen the data. The Finding is final once that offset is
+	// committed.
 	Offset int64
 }
 
-// Find answers a front port's recovery q, on a primary whose data ends at offset. It reports false if the table cannot
-// prove what the session has done.
+// Find answers q, in which a front port (proxy) asks which of a session's requests ran before the old primary crashed.
+// offset is where this primary's data ends. It reports false if the table cannot prove what the session has done.
 func (t *Table) Find(key Key, q *keep.Recovery, offset int64) (found Finding, proven bool) {
 	if !t.includes(q.Point, offset) {
 		return found, false
@@ -112,7 +119,8 @@ func (t *Table) Find(key Key, q *keep.Recovery, offset int64) (found Finding, pr
 	return found, isWhole && len(last.state) > 0 && last.taken >= q.Taken
 }
 
-// Expire adds entries to m that expire the old receipts of sessions that have ended.
+// Expire adds entries to the message m that expire the old receipts (records of which requests have run) of sessions
+// that have ended.
 func (t *Table) Expire(m *Message, nowMs int64, isLive func(Key) bool) {
 	ageMaxMs := int64(AgeMaxMs)
 	if t.bytes >= BytesMax {
@@ -125,7 +133,7 @@ func (t *Table) Expire(m *Message, nowMs int64, isLive func(Key) bool) {
 	}
 }
 
-// Copy adds the entries to m that make another table equal to t, which must be active.
+// Copy adds entries to the message m that make any table that applies them equal to t. t must be active.
 func (t *Table) Copy(m *Message) {
 	m.add(entryCopy, uint64(t.expired), uint64(len(t.tenures)))
 	m.hasSession = false

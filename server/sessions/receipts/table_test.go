@@ -57,8 +57,8 @@ func TestNoProofWithoutThePoint(t *testing.T) {
 	s.wantFrom(&primary{t: t, offset: p.offset}, unproven)
 }
 
-// TestATableIsAheadOfLaggingData checks that a table proves nothing if it has dropped a receipt in favour of a later
-// one, whose write the data lacks.
+// TestATableIsAheadOfLaggingData checks that a table cannot tell which requests have run if it has replaced a session's
+// receipt (its record of that) with a later one, whose write the promoted replica lacks.
 func TestATableIsAheadOfLaggingData(t *testing.T) {
 	s := newPrimary(t).open(1)
 	first := s.write("A")
@@ -68,8 +68,8 @@ func TestATableIsAheadOfLaggingData(t *testing.T) {
 	s.wantAt(first, unproven)
 }
 
-// TestATenureThatTheDataLacksIsDropped checks that a promotion drops a tenure that starts after the data's end, so that
-// the previous tenure ends with the data.
+// TestATenureThatTheDataLacksIsDropped checks that a promotion drops a tenure (one primary's part of the replication
+// stream) that starts after the data's end, so that the previous tenure ends with the data.
 func TestATenureThatTheDataLacksIsDropped(t *testing.T) {
 	p := newPrimary(t)
 	lagging := copyOf(t, &p.replica)
@@ -137,7 +137,7 @@ func TestForgetting(t *testing.T) {
 	s.wantAt(s.write("B"), ran(1, "B"))
 }
 
-// expire expires the receipts that are too old at nowMs, except those of the session live.
+// expire expires the records that are too old at nowMs, except that of the session whose key is live.
 func (p *primary) expire(nowMs int64, live Key) {
 	p.nowMs = nowMs
 	p.table.Expire(&p.message, nowMs, func(key Key) bool { return key == live })
@@ -152,7 +152,7 @@ func TestExpiry(t *testing.T) {
 	gone.write("A")
 	live.write("B")
 	p.commit()
-	gone.anchor() // The stream is committed beyond the receipt that follows this anchor.
+	gone.anchor() // This resume point precedes write A, although A is already committed.
 	later := p.open(3)
 	p.expire(1000+AgeMaxMs-1, live.key)
 	gone.wantAt(p.offset, ran(1, "A"))
@@ -187,8 +187,8 @@ func TestASessionThatCannotContinueLeavesNoReplies(t *testing.T) {
 	}
 }
 
-// TestARecordShrinks checks that a record shrinks once the front port has confirmed its long replies, although a short
-// one is still unconfirmed.
+// TestARecordShrinks checks that a session's record in the table shrinks once the front port has confirmed the
+// session's long replies, although a short reply is still unconfirmed.
 func TestARecordShrinks(t *testing.T) {
 	s := newPrimary(t).open(1)
 	long := strings.Repeat("A", 2*bufferKept)

@@ -10,7 +10,7 @@ import (
 
 func TestAnAnchorWaitsForTheCommit(t *testing.T) {
 	s := newPrimary(t).open(1)
-	end := s.write("") // The reply is empty, so no unsent output holds the anchor back.
+	end := s.write("") // The reply is empty, so no unsent output delays the recovery checkpoint (anchor).
 	s.cut()
 	if due, waits := s.trail.Due(); !waits || due != end || s.trail.Mark() != end {
 		t.Errorf("the cut is due at %d, %t", due, waits)
@@ -87,7 +87,7 @@ func TestCutsAreLimited(t *testing.T) {
 
 func TestConfirmations(t *testing.T) {
 	s := newPrimary(t).open(1)
-	s.trail.anchors = math.MaxUint32 - 2 // The count wraps around.
+	s.trail.anchors = math.MaxUint32 - 2 // The count of recovery checkpoints (anchors) will wrap around.
 	begin := s.trail.Anchors()
 	for range unconfirmedMax + 1 {
 		s.read("a")
@@ -140,8 +140,8 @@ func TestRepliesAreLimited(t *testing.T) {
 	}
 }
 
-// steadily returns a function that runs one round of a session that writes all the time. Its front port confirms each
-// anchor late rounds later.
+// steadily returns a function that runs one round of a session that writes all the time. Each round makes a recovery
+// checkpoint (anchor). late is how many rounds pass until the front port confirms it.
 func steadily(t testing.TB, late uint32) func() {
 	t.Helper()
 	s := newPrimary(t).open(1)
@@ -174,7 +174,8 @@ func TestWritesAllocateNothing(t *testing.T) {
 	}
 }
 
-// BenchmarkWrite measures a write between two reads: its receipt, two tables that apply it, and its anchor.
+// BenchmarkWrite measures the crash protection of a write between two reads: recording that it ran (its receipt),
+// applying that receipt to two tables, and making a recovery checkpoint (its anchor).
 func BenchmarkWrite(b *testing.B) {
 	round := steadily(b, 1)
 	b.ReportAllocs()
