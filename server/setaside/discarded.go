@@ -10,8 +10,8 @@ import (
 )
 
 // DiscardedFile is the file to which replica-keep-discarded-bytes appends the writes that each full sync discards,
-// acknowledged or not. It is listed as an item, but lies directly in the server's dir, has no note, and counts toward
-// no limit but its own.
+// acknowledged or not. It is listed among the set-aside items, but lies directly in the server's dir, has no
+// description file, and counts toward no limit but its own.
 const DiscardedFile = "discarded.aof"
 
 func (f Folder) discarded() string { return path.Join(f.Dir, DiscardedFile) }

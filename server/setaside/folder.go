@@ -16,7 +16,7 @@ import (
 const (
 	// FolderName is the name of the folder in a server's dir that holds the items.
 	FolderName = "set-aside"
-	// unfinishedNote is the name of the note while an item is being made or deleted.
+	// unfinishedNote is the name of an item's description file while the item is being made or deleted.
 	unfinishedNote = "note.unfinished"
 	noteBytesMax   = 64 << 10
 	nameLayout     = "20060102T150405Z"
@@ -25,8 +25,8 @@ const (
 // ErrNoItem means that no item or file has the requested name.
 var ErrNoItem = errors.New("nothing of that name is set aside")
 
-// Folder is the set-aside data of one server. Its methods do blocking I/O. Two calls of Add with the same reason must
-// not overlap.
+// Folder stores data that one server would otherwise have destroyed, although it may hold acknowledged writes. Its
+// methods do blocking I/O. Two calls of Add with the same Note.Reason must not overlap.
 type Folder struct {
 	FS vfs.FS
 	// Dir is the server's dir, the parent of FolderName.
@@ -78,7 +78,7 @@ func (f Folder) names(file string) ([]string, error) {
 func (f Folder) List() (items []Item, err error) {
 	names, err := f.names(NoteFile)
 	for _, name := range names {
-		// An item is listed even if its note is unreadable.
+		// An item is listed even if the file that describes it is unreadable.
 		text, _ := vfs.ReadFile(f.FS, f.path(name, NoteFile), noteBytesMax)
 		it := Item{Name: name, Path: f.path(name), Note: parseNote(string(text))}
 		files, _ := f.FS.ReadDir(it.Path) // The item may just have been deleted.
@@ -158,7 +158,7 @@ func (f Folder) Sweep() error {
 	return err
 }
 
-// remove deletes an item's folder. The unfinished note goes last, since it marks the other files as leftovers for
+// remove deletes an item's folder. The file unfinishedNote goes last, since it marks the other files as leftovers for
 // Sweep.
 func (f Folder) remove(name string) error {
 	files, err := f.FS.ReadDir(f.path(name))
@@ -170,7 +170,7 @@ func (f Folder) remove(name string) error {
 	if err = errors.Join(err, f.FS.SyncDir(f.path(name))); err != nil {
 		return err
 	}
-	_ = f.FS.Remove(f.path(name, unfinishedNote)) // If the note stays, removing the folder fails and reports that.
+	_ = f.FS.Remove(f.path(name, unfinishedNote)) // If the file stays, removing the folder fails and reports that.
 	return f.FS.Remove(f.path(name))
 }
 

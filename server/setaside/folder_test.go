@@ -47,7 +47,7 @@ func addSample(f Folder) (string, error) {
 	})
 }
 
-// wholeItems counts the items that a start finds, each of which must have its data.
+// wholeItems counts the set-aside items that a starting server would find, and checks that each has its data.
 func wholeItems(t *testing.T, disk vfs.FS) int {
 	t.Helper()
 	f := Folder{FS: disk, Dir: "/d"}

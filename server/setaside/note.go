@@ -9,17 +9,17 @@ import (
 	"valkey/server/setaside/core"
 )
 
-// Form is what an item consists of.
+// Form says which files a set-aside [Item] consists of.
 type Form string
 
-// The forms.
+// The ways in which set-aside data is stored.
 const (
 	Dump Form = "dump" // DumpFile holds all the data.
 	Log  Form = "aof"  // The parts and the manifest of an AOF hold all the data.
-	Tail Form = "tail" // TailFile holds the last commands, which the new data lacked.
+	Tail Form = "tail" // TailFile holds the last commands, which the data that replaced them lacked.
 )
 
-// The names of files in an item.
+// The names of the files in the folder of a set-aside [Item].
 const (
 	DumpFile = "dump.rdb"
 	TailFile = "tail.aof"
@@ -35,7 +35,7 @@ type Note struct {
 	Keys int64
 	// Position describes the data's replication id, offset and in-sync set.
 	Position string
-	// Successor describes the same for the data that replaced it.
+	// Successor describes the replication id, offset and in-sync set of the data that replaced the set-aside data.
 	Successor string
 }
 

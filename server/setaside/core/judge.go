@@ -6,7 +6,7 @@ import (
 	"valkey/frontend/syncset"
 )
 
-// Span says that the data includes the replication history ID up to offset End.
+// Span says that the data includes the writes of the replication stream named ID, up to offset End.
 type Span struct {
 	ID  string
 	End int64
@@ -16,8 +16,8 @@ type Span struct {
 type Data struct {
 	// Offset is the replication offset.
 	Offset int64
-	// Histories are the replication histories that the data includes, among them its current one. A successor also lists
-	// those that a restore has replaced on purpose.
+	// Histories are the replication histories that the data includes, among them its current one. Data that is about to
+	// replace other data also lists the histories that a restore has replaced on purpose.
 	Histories []Span
 
 	// Last is the last in-sync set recorded in the data, or zero.
@@ -34,22 +34,25 @@ type Data struct {
 	Damaged bool
 }
 
-// Reason says why data may hold an acknowledged write that its successor lacks. Notes and reports show these words.
+// Reason says why data may hold an acknowledged write that the data replacing it lacks. The values are shown to
+// operators as they are.
 type Reason string
 
 // The reasons.
 const (
-	Unloaded Reason = "unloaded" // A start has left a file, or the end of one, out of the data.
+	Unloaded Reason = "unloaded" // The server skipped a data file, or the end of one, at startup.
 	Damaged  Reason = "damaged"  // The data comes from a damaged or edited file.
-	// The data has never had an in-sync set, and shares no known history with its successor.
-	Unrelated   Reason = "unrelated"
-	Unprotected Reason = "unprotected" // The last writes were made outside strict mode, and the successor lacks them.
-	Forced      Reason = "forced"      // An operator has forced a failover to other data.
-	// The successor branched off the data's line of in-sync sets before its last write, or never shared that line.
+	// The data has never had an in-sync set, and shares no known history with the data that replaces it.
+	Unrelated Reason = "unrelated"
+	// The last writes were made outside strict mode, and the data that replaces them lacks them.
+	Unprotected Reason = "unprotected"
+	Forced      Reason = "forced" // An operator has forced a failover to other data.
+	// The replacing data branched off this data's line of in-sync sets before this data's last write, or never shared that
+	// line.
 	Diverged Reason = "diverged"
 )
 
-// Text is the reason as a sentence for a note.
+// Text returns the reason as a sentence for operators.
 func (r Reason) Text() string {
 	switch r {
 	case Unloaded:
@@ -70,8 +73,8 @@ func (r Reason) Text() string {
 // Verdict is the answer of [Judge]. The zero Verdict means that the data may be destroyed.
 type Verdict struct {
 	Reason Reason
-	// TailBytes is positive if the successor includes all but that many bytes at the end of the data's stream. Keeping
-	// those is then enough.
+	// TailBytes is positive if the replacing data includes all of this data's replication stream except that many bytes at
+	// the end. It is then enough to set those bytes aside.
 	TailBytes int64
 }
 
@@ -127,7 +130,8 @@ func Shared(own, next Data) (offset int64, related bool) {
 // written is the offset at which the last write ends.
 func (d Data) written() int64 { return max(d.Offset-d.Idle, 0) }
 
-// stake returns the position of the last write. placed is true only if the primary of an in-sync set made that write.
+// stake returns the position of the data's last write, as an in-sync set number and an offset. placed is true only if
+// the primary of an in-sync set made that write.
 func (d Data) stake() (p syncset.Position, placed bool) {
 	p = d.Ancestry.Position(d.Last.Number, d.written())
 	if d.Ancestry.HasLeft(d.Last.Number) {
@@ -137,9 +141,9 @@ func (d Data) stake() (p syncset.Position, placed bool) {
 }
 
 // reaches reports whether d has every acknowledged write of another data set, which is at position p and has the
-// ancestry other. The in-sync sets of one claim form a chain, in which each primary begins with all that was
-// acknowledged before. Unlike [syncset.Ancestry.Includes], reaches does not accept Ancestry.Floor, which an operator's
-// FORCE raises, as a proof.
+// ancestry other. The in-sync sets that a sentinel group issues under one claim form a chain, in which each primary
+// begins with all that was acknowledged before. Unlike [syncset.Ancestry.Includes], reaches does not accept
+// Ancestry.Floor as a proof, since an operator's FORCE raises that.
 func (d Data) reaches(p syncset.Position, other syncset.Ancestry) bool {
 	for _, end := range d.Ancestry.Ends {
 		switch {
@@ -147,7 +151,7 @@ func (d Data) reaches(p syncset.Position, other syncset.Ancestry) bool {
 		case !end.Older(p):
 			return true
 		case !slices.Contains(other.Ends, end):
-			return false // d left the claim's chain at end, while the other data continued in it.
+			return false // d stopped following this claim's in-sync sets at end, while the other data went on with them.
 		}
 	}
 	if d.Last.Number == p.Set {

@@ -6,8 +6,8 @@ import (
 	"valkey/frontend/syncset"
 )
 
-// data returns a Data under the given in-sync set. A trailing "-" on set means that the data has left strict mode
-// since. id is its current history.
+// data returns a Data whose last in-sync set has the number given in set. A trailing "-" on set means that the data has
+// left strict mode since. id is its current replication id.
 func data(t *testing.T, set, ancestry string, offset int64, id string, earlier ...Span) Data {
 	t.Helper()
 	d := Data{Offset: offset, Histories: append([]Span{{id, offset}}, earlier...)}

@@ -3,7 +3,7 @@ package core
 // Obstacle says why data cannot be set aside. INFO and the sentinels show these words.
 type Obstacle string
 
-// The obstacles.
+// The reasons why a server cannot save (set aside) its data to disk before the data is replaced.
 const (
 	TooManyItems Obstacle = "set-aside-max-items"
 	TooManyBytes Obstacle = "set-aside-max-bytes"
@@ -25,10 +25,12 @@ func (o Obstacle) Error() string {
 // spareBytes stay free on the disk in any case, for the first writes after a full sync.
 const spareBytes = 1 << 20
 
-// Room describes the limits and the disk at the moment at which data is to be set aside.
+// Room describes the limits and the disk at the moment when a copy of the data is to be saved (set aside) before the
+// data is replaced.
 type Room struct {
 	Items, ItemsMax int64
-	// Bytes and BytesMax are the total size of the items, and its limit. A BytesMax of 0 stands for half of the disk.
+	// Bytes is the total size of the set-aside copies of the data, and BytesMax is its limit. A BytesMax of 0 stands for
+	// half of the disk.
 	Bytes, BytesMax int64
 	// Free and Total are the disk's free space and capacity. Total is 0 if they are unknown.
 	Free, Total int64
@@ -42,9 +44,9 @@ type Room struct {
 	OldFiles int64
 }
 
-// Allowance returns how large a new item may be, and the limit that keeps it from being larger. It reserves disk space
-// for the new data's next save or rewrite. A linked item consists of hard links: it writes nothing, but keeps the old
-// files from being freed.
+// Allowance returns how large a new set-aside copy of the data may be, and the limit that keeps it from being larger.
+// It reserves disk space for the new data's next save or rewrite. linked means that the copy consists of hard links: it
+// writes nothing, but keeps the old files from being freed.
 func (r Room) Allowance(linked bool) (bytes int64, limit Obstacle) {
 	const unlimited = 1 << 62
 	if r.Items >= r.ItemsMax {
