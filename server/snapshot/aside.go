@@ -6,8 +6,9 @@ import (
 	"valkey/store/rdb"
 )
 
-// saveAside hands a C module's value to the store's worker, which saves it outside the engine lock into a separate line
-// of the queue. The worker never waits for space in the queue, since the module's clients wait for the worker.
+// saveAside hands a C module's value to the store's background worker, which saves it outside the engine lock, into its
+// own list of chunks in the output queue. The worker never waits for space in the queue, since the module's clients
+// wait for the worker.
 func (j *Job) saveAside(db int, e store.Entry) {
 	line, first := j.queue.begin(), j.queue.empty()
 	j.selectDB(first, db)
@@ -23,7 +24,8 @@ func (j *Job) saveAside(db int, e store.Entry) {
 	})
 }
 
-// stepCut advances the walk by about the given number of entries, and reports whether more remain.
+// stepCut advances the snapshot's walk over the keys by about the given number of entries, and reports whether more
+// remain.
 func (j *Job) stepCut(entries int) (more bool) {
 	if j.draining {
 		return j.cut.Step(entries)
@@ -32,8 +34,8 @@ func (j *Job) stepCut(entries int) (more bool) {
 	return more
 }
 
-// awaitsWorker reports whether the walk must pause until the store's worker has saved a module's values. The worker
-// then wakes it.
+// awaitsWorker reports whether the snapshot's walk over the keys must pause until the store's background worker has
+// saved a module's values. The worker then wakes the job.
 func (j *Job) awaitsWorker() bool {
 	worker := j.o.Store.OpaqueWorker()
 	switch {

@@ -13,7 +13,8 @@ type Memory interface {
 	CanStore(n int) bool
 }
 
-// budget keeps a load within its Memory. Asking the system is slow, so each answer covers many keys.
+// budget keeps the loading of a snapshot within the available Memory. Asking the system about memory is slow, so it
+// asks once for many keys.
 type budget struct {
 	// memory is nil if there is no limit.
 	memory Memory

@@ -65,7 +65,7 @@ func (j *Job) write() error {
 			err = j.spiller.copyTo(j.enc, c)
 		} else if err = j.enc.Seal(c.draft); err == nil {
 			j.encoded.Add(int64(c.keys))
-			if j.o.KeyDelay() != 0 { // With a key delay the buffer fills too slowly for a reader to wait for it.
+			if j.o.KeyDelay() != 0 { // With KeyDelay the buffer fills slowly, so flush it for the reader.
 				err = j.enc.Flush()
 			}
 			slow.wait(j.o.KeyDelay, c.keys, j.quit)
@@ -77,14 +77,14 @@ func (j *Job) write() error {
 	}
 }
 
-// done recycles a chunk that has been written, and wakes the walk if it waits for space in the queue.
+// done recycles a chunk that has been written, and wakes the walk over the keys if that waits for space in the queue.
 func (j *Job) done(c *chunk) {
 	j.queue.done(c)
 	j.roomMade()
 }
 
-// roomMade wakes the walk if it is paused and the queue has enough space. Both the encoder and the spiller call it,
-// since either may have freed that space.
+// roomMade wakes the walk over the keys if that is paused and the queue has enough space. Both the encoder and the
+// spiller (which moves queued data to a file) call it, since either may have freed that space.
 func (j *Job) roomMade() {
 	if j.waiting.Load() && j.roomy() && j.waiting.CompareAndSwap(true, false) {
 		j.notify()

@@ -54,7 +54,7 @@ func command(rng *rand.Rand) []string {
 	case n < 995:
 		return []string{"FLUSHALL"}
 	default:
-		// This value is large enough to be pinned instead of copied.
+		// This value is large enough for the snapshot to read it in place instead of copying it.
 		return []string{"SET", key(), strings.Repeat("large", 20_000)}
 	}
 }

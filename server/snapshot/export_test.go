@@ -11,7 +11,7 @@ func (j *Job) KeptBytes() int { return int(j.queue.kept.bytes.Load()) }
 // MemoryBytesMax is how much extra memory a job may use on a small data set.
 const MemoryBytesMax = memoryBytesMin
 
-// BatchWeight is how many keys and elements are stored under one hold of the lock. The last item may exceed it.
+// BatchWeight is how many keys and elements are stored per acquisition of the lock. The last item may exceed it.
 const BatchWeight = batchWeight
 
 // Waiting is how many bytes wait in memory to be written.

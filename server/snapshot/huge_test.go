@@ -82,7 +82,7 @@ func BenchmarkHugeValue(b *testing.B) {
 	}
 }
 
-// hugeCase is a kind with a function that adds its element i.
+// hugeCase is a data type to test, with a function that adds element i to a value of that type.
 type hugeCase struct {
 	name string
 	kind store.Kind

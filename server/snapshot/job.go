@@ -18,11 +18,13 @@ import (
 var (
 	// ErrAborted means that the job or load was cancelled.
 	ErrAborted = errors.New("the snapshot was aborted")
-	// ErrBehind means that the old values waiting in memory have exceeded their limit.
+	// ErrBehind means that the old values in memory, which writes have saved for the snapshot before overwriting them,
+	// have exceeded their limit.
 	ErrBehind = errors.New("old values come faster than they can be written")
-	// ErrNoRoom means that more old values would take the last of the process's memory.
+	// ErrNoRoom means that keeping more overwritten values for the snapshot would take the last of the process's memory.
 	ErrNoRoom = errors.New("the process has no memory left for the old values of the snapshot")
-	// ErrSpillFull means that the old values in the spill file have exceeded their limit.
+	// ErrSpillFull means that the spill file has exceeded its limit. That file holds old values that writes have saved for
+	// the snapshot before overwriting them.
 	ErrSpillFull = errors.New("the file of old values that wait is at its limit")
 	// ErrFieldDeadlines refuses a job in an RDB version that cannot store the TTLs of hash fields. Otherwise a replica
 	// would drop its data for a snapshot that it then cannot load.
@@ -133,7 +135,7 @@ type Result struct {
 	Bytes int64
 	// OldKeys counts the keys whose old value was saved because a write was about to change them.
 	OldKeys int
-	// OldBytes is the size of those old values.
+	// OldBytes is the total size of the old values that OldKeys counts.
 	OldBytes int64
 	// Spilled is how many bytes went through the spill file.
 	Spilled int64
@@ -151,7 +153,7 @@ type Job struct {
 
 	pieces   pieces
 	pressure pressure
-	// draft is the draft being filled.
+	// draft is the buffer of raw, not yet encoded entries that is being filled.
 	draft     *rdb.Draft
 	draftKeys int
 	// entryBytes is the average size of an entry in the last draft.
@@ -162,13 +164,16 @@ type Job struct {
 	db        int
 	announced []bool
 	sizes     []store.CutDB
-	// paced makes the walk queue each key separately, to keep the pace of KeyDelay. Old values still share drafts.
+	// paced makes the walk queue each key for encoding separately, to keep the pace of KeyDelay. The old values that
+	// writes save are still queued in batches.
 	paced bool
-	// walking is true while Step walks, so that save can tell the walk's keys from a write's old values.
+	// walking is true while Step iterates over the keys, so that save can tell those keys from the old values that a write
+	// saves before overwriting them.
 	walking bool
 	// walked is true once the walk has finished or was aborted.
 	walked bool
-	// draining is true in Drain, which blocks all clients, so no value is handed to the store's worker.
+	// draining is true in Drain. All clients are blocked then anyway, so no module value is handed to the background
+	// store.OpaqueWorker.
 	draining bool
 	over     bool
 	result   Result
@@ -224,7 +229,7 @@ func Start(o Options) (*Job, error) {
 		j.queue.room = int(o.limits.draft) * draftRoom / DraftBytes
 	}
 	j.queue.worker = o.Store.OpaqueWorker()
-	j.draftEnds() // This precedes the cut, since a module may access keys while it saves its own data.
+	j.draftEnds() // Do this before the snapshot's cut begins, since a module may access keys while it saves its own data.
 	var err error
 	if j.cut, err = o.Store.CutSlots(o.Slots, j.save); err != nil {
 		return nil, err
@@ -237,7 +242,8 @@ func Start(o Options) (*Job, error) {
 	sealing.Codec, sealing.Checksum = o.Codec, o.Checksum
 	j.enc = rdb.NewSealer(o.Out, sealing)
 	if j.draft.Len() > 0 {
-		// Queue the header now. Otherwise a value in pieces could be written before it, and Look would miss the header.
+		// Queue the header now. Otherwise a large value that is saved in pieces could be written first, and [Look], which
+		// reads only up to the first key, would miss the header.
 		j.hand()
 	}
 	j.spiller.start(j)
@@ -253,7 +259,8 @@ func (j *Job) draftEnds() {
 	for _, a := range o.Aux {
 		j.draft.Aux(a.Name, a.Value)
 	}
-	// Draft the modules' data for both ends now, so that it is from the same moment as the keys.
+	// Serialize the modules' aux data for both the start and the end of the file now, so that it is from the same moment
+	// as the keys.
 	if o.Slots == nil && !o.Rewrites {
 		j.draft.OpaqueTypes(o.Store)
 		j.draft.OpaqueAux(o.Store, store.BeforeKeys)
@@ -275,7 +282,7 @@ func (j *Job) sealOptions() rdb.SealOptions {
 // unpin releases the pinned values that the goroutines have finished with.
 func (j *Job) unpin() {
 	for _, r := range j.queue.takeReleased() {
-		if r.drop { // Drop before unpinning, as the spiller may read the value in place until it is dropped.
+		if r.drop { // Do this before unpinning: until then, the spill goroutine may read the value in place.
 			j.queue.kept.drop(r.pin)
 		}
 		if r.unpin {
@@ -336,7 +343,7 @@ func (j *Job) selectDB(d *rdb.Draft, db int) {
 	}
 }
 
-// hand queues the current draft for the goroutines, and begins an empty one.
+// hand queues the current buffer of raw entries (the draft) for encoding in the background, and begins an empty one.
 func (j *Job) hand() {
 	if err := j.draft.Err(); err != nil {
 		j.fail(err)
@@ -394,7 +401,8 @@ func (j *Job) walk(start time.Time, budget time.Duration) (more bool) {
 	}
 }
 
-// entries returns how many entries the walk takes between two checks of the clock and the queue.
+// entries returns how many store entries the walk over the keys copies between two checks of the clock and of the queue
+// to the encoding goroutine.
 func (j *Job) entries() int {
 	if j.o.Store.HasOpaque() || j.entryBytes > queueBytesMin/2/stepEntries {
 		return bucketEntries
@@ -412,7 +420,7 @@ func (j *Job) full() bool {
 	return j.queue.ahead() >= j.o.limits.queue
 }
 
-// roomy reports whether the queue has drained enough to wake the walk.
+// roomy reports whether the encoding queue has drained enough to resume the paused walk over the keys.
 func (j *Job) roomy() bool { return j.queue.ahead() <= j.o.limits.queue/2 }
 
 // Abort fails the job with err. The job is over only once its goroutine has ended, so a blocked write to Out must

@@ -246,7 +246,8 @@ func TestJobIsExact(t *testing.T) {
 	}
 }
 
-// TestWriteIntoLargeValues writes into values that wait to be encoded: at most the pieces that are touched are copied.
+// TestWriteIntoLargeValues modifies large values that a snapshot has yet to encode, and checks that at most the
+// modified pieces are copied.
 func TestWriteIntoLargeValues(t *testing.T) {
 	const size = 2 << 20
 	rng := rand.New(rand.NewPCG(1, 0))
@@ -255,7 +256,7 @@ func TestWriteIntoLargeValues(t *testing.T) {
 		fill(s, 2, size)
 		want := contents(s)
 		out := newValve(true)
-		// This value is larger than any buffer, so the goroutine blocks on the shut valve before it reaches the other values.
+		// This value is larger than any buffer, so the job's goroutine blocks on out before it reaches the other values.
 		first := make([]byte, 1<<20)
 		for i := range first {
 			first[i] = byte(rng.Uint32())
@@ -352,8 +353,8 @@ func TestWalkPauses(t *testing.T) {
 	}
 }
 
-// TestSpillingWakesTheWalk checks that a paused walk resumes when only spilling has freed space, as the encoder has not
-// begun.
+// TestSpillingWakesTheWalk checks that a snapshot's paused walk over the keys resumes when queue space is freed only by
+// spilling to a file, as the encoder has not begun.
 func TestSpillingWakesTheWalk(t *testing.T) {
 	s := newStore(t, 1)
 	fill(s, 3000, 500)
@@ -450,7 +451,8 @@ func TestAbort(t *testing.T) {
 	for steps := range 20 {
 		s := newStore(t, 1)
 		fill(s, 1000, 500)
-		fill(s, 10, 4*store.PinMin) // These values are pinned in drafts that will never be encoded.
+		// These values are so large that the job pins them instead of copying them. The abort comes before they are encoded.
+		fill(s, 10, 4*store.PinMin)
 		o := snapshot.Options{Store: s, Version: rdb.V80, Out: io.Discard, KeyDelay: func() int64 { return 1_000_000 }}
 		if steps%2 == 0 {
 			o.KeyDelay = nil

@@ -8,14 +8,14 @@ import (
 	"valkey/store"
 )
 
-// kept holds the original content of pinned values, in pieces of keptBytes: the pieces that writes have changed, and
-// all pieces of a value that was unpinned while it was being encoded. A write to a large value thus copies only the
-// pieces that it touches. Writers add pieces under the engine lock, the spiller moves them to its file, and both the
-// encoder and the spiller read them.
+// kept holds the original content of the large values that a snapshot has pinned, in pieces of keptBytes: the pieces
+// that writes have changed, and all pieces of a value that was unpinned while it was being encoded. A write to a large
+// value thus copies only the pieces that it touches. Writers add pieces under the engine lock, the spiller moves them
+// to its file on disk, and both the encoder and the spiller read them.
 type kept struct {
 	mu struct {
 		sync.Mutex
-		// values maps each value to its kept pieces, by piece number.
+		// values maps each pinned value to the saved copies of its pieces, by piece number.
 		values map[*store.Pinned]map[int]keptPiece
 		// inMemory lists the pieces that are not spilled, oldest first. It may have stale entries for dropped values.
 		inMemory []pieceID
@@ -43,7 +43,7 @@ func (id pieceID) inPlace() []byte {
 	return text[id.number*keptBytes : min((id.number+1)*keptBytes, len(text))]
 }
 
-// follow registers p, which must still be pinned, so that its pieces can be kept.
+// follow registers p, which must still be pinned, so that its pieces can be copied before writes change them.
 func (k *kept) follow(p *store.Pinned) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -55,7 +55,8 @@ func (k *kept) follow(p *store.Pinned) {
 	}
 }
 
-// keep copies a piece that a write is about to change, and returns how many bytes that has added.
+// keep saves a copy of a piece of a large value that a write is about to change, and returns how many bytes that has
+// added.
 func (k *kept) keep(id pieceID) (added int) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -84,8 +85,8 @@ func (k *kept) recycle(piece keptPiece) {
 	}
 }
 
-// newest appends the most recently kept piece that is still in memory to dst, and returns its id. If there is none, dst
-// is unchanged.
+// newest appends to dst the most recently copied piece that is still in memory, and returns its id. If there is none,
+// dst is unchanged.
 func (k *kept) newest(dst []byte) (pieceID, []byte) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -98,8 +99,8 @@ func (k *kept) newest(dst []byte) (pieceID, []byte) {
 	return pieceID{}, dst
 }
 
-// lacking appends the content of piece id to dst, unless that piece is kept already. wanted is false once the value has
-// been dropped.
+// lacking appends the current content of piece id of a large value to dst, unless k already holds a copy of that piece.
+// wanted is false once the value has been dropped from k.
 func (k *kept) lacking(dst []byte, id pieceID) (piece []byte, wanted bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -142,7 +143,7 @@ func (k *kept) read(dst []byte, p *store.Pinned, from, n int) []byte {
 	return dst
 }
 
-// drop frees the kept pieces of a value that is no longer read.
+// drop frees the saved copies of p's pieces, once the snapshot no longer reads p.
 func (k *kept) drop(p *store.Pinned) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -3,40 +3,43 @@ package snapshot
 import "time"
 
 const (
-	// DraftBytes is the size at which a draft is handed to the encoding goroutine.
+	// DraftBytes is the size at which a draft, a buffer of entries not yet encoded, is handed to the encoding goroutine.
 	DraftBytes = 128 << 10
 
-	// Old elements collect in the drafts of their open values (see pieces) until they total looseDrafts full drafts, or
-	// one draft per looseValues open values if that is more. Only then are they queued, since each queued chunk costs
-	// memory.
+	// While a large collection is saved in pieces (see [pieces]), the old elements that writes change collect in its own
+	// draft (buffer). These drafts are queued only once they total looseDrafts full drafts, or one for every looseValues
+	// such collections if that is more, since each queued chunk costs memory.
 	looseDrafts = 8
 	looseValues = 64
 
-	// The walk pauses while 1/queueParts of the data size waits for the encoding goroutine, but at least queueBytesMin and
-	// at most queueBytesMax. Old values are spilled from twice that amount on, and slow their writers from four times.
+	// The snapshot's walk over the keys pauses while 1/queueParts of the data size, clamped between queueBytesMin and
+	// queueBytesMax, waits for the encoding goroutine. Overwritten values that the snapshot still needs are spilled to
+	// disk from twice that amount on, and writers are slowed from four times that amount.
 	queueParts    = 256
 	queueBytesMin = 512 << 10
 	queueBytesMax = 4 << 20
 
-	// A writer waits for the spiller at most waitPerByte for each byte that it has added, and waitMax at a time. So a disk
-	// that hangs slows writes to 20 MB/s, and only until the job ends.
+	// A writer waits for old values to be spilled to disk for at most waitPerByte per byte that it has added, and waitMax
+	// at a time. So a disk that hangs slows writes to 20 MB/s, and only until the snapshot ends.
 	waitPerByte = 50 * time.Nanosecond
 	waitMax     = time.Second
 
-	// A job fails once it has added 1/memoryParts of the data size to memory, and at least memoryBytesMin, since spilling
-	// evidently cannot keep up. Values of C modules do not count, as they arrive whole, however large they are.
+	// A snapshot job fails once it has added 1/memoryParts of the data size to memory, and at least memoryBytesMin, since
+	// spilling to disk evidently cannot keep up. Values of C modules do not count, as they arrive whole, however large
+	// they are.
 	memoryParts    = 8
 	memoryBytesMin = 64 << 20
 
 	// A job also fails once its spill file is larger than both the data and spillBytesMin.
 	spillBytesMin = 4 << 30
 
-	// spillWasteMax is how many bytes of pinned values, which their keys still hold, may be spilled to free one byte of a
-	// draft.
+	// spillWasteMax keeps a draft (entry buffer) from being spilled to disk when that frees little. For each of its own
+	// bytes, it may refer to at most this many bytes of large values that are still in the keyspace, and so stay in
+	// memory.
 	spillWasteMax = 64
 
-	// keptBytes is the size of the pieces in which a pinned value is copied or read under kept's mutex. It bounds how long
-	// a write and the encoder wait for each other.
+	// keptBytes is the size of the pieces in which a large value that a snapshot still needs is copied or read under the
+	// mutex of [kept]. It bounds how long a write and the encoder wait for each other.
 	keptBytes = 32 << 10
 
 	// stepEntries is how many entries are walked between two checks of the clock.
@@ -45,26 +48,28 @@ const (
 	// modules, each of which may take long.
 	bucketEntries = 7
 
-	// Drafts are reused, since as garbage they would take more memory. A draft is allocated with draftRoom bytes, since
-	// its last entry overshoots DraftBytes, and grows for long elements. A draft larger than freeDraftBytesMax is not
-	// reused.
+	// Drafts (buffers of entries not yet encoded) are reused, since as garbage they would take more memory. A draft is
+	// allocated with draftRoom bytes, since its last entry overshoots DraftBytes, and grows for long elements. A draft
+	// larger than freeDraftBytesMax is not reused.
 	draftRoom         = DraftBytes + DraftBytes/8
 	freeDraftBytesMax = queueBytesMax
-	// freeBytesMax limits the free list of drafts, counted at their usual size, and likewise that of kept pieces.
+	// freeBytesMax limits each of two free lists: that of drafts (entry buffers), counted at their usual size, and that of
+	// the buffers in which [kept] saves pieces of large values.
 	freeBytesMax = 4 * queueBytesMax
-	// runBytes is how many bytes of elements one value must get in a row to be given a full-size draft, since it is then
-	// evidently being written out.
+	// runBytes is how many bytes of elements a large collection must emit in a row before it gets a full-size draft
+	// (buffer), since the snapshot is then evidently writing it out.
 	runBytes = 4 << 10
 
-	// syncBytes is how many bytes are written between two incremental writebacks.
+	// syncBytes is how many bytes of a snapshot file are written between two requests to the kernel to write them back to
+	// disk.
 	syncBytes = 4 << 20
 
 	// loadBatches is how many batches are decoded ahead of the one that is being stored.
 	loadBatches = 8
 	// holdTime is how long a load holds the engine lock at a time.
 	holdTime = 200 * time.Microsecond
-	// batchKeys, batchWeight (keys plus elements) and batchBytes limit the size of a load's batch. The last item may
-	// exceed the latter two.
+	// batchKeys, batchWeight (keys plus elements) and batchBytes limit a batch of keys that a load decodes before storing
+	// them. The last item may exceed batchWeight and batchBytes.
 	batchKeys   = 512
 	batchWeight = 512
 	batchBytes  = 128 << 10
@@ -83,11 +88,12 @@ const (
 	ampleBytes = 96 << 20
 	// keyOverhead estimates the bytes that a key takes beside its name and its value.
 	keyOverhead = 32
-	// To estimate memory, Vet builds the first sampleBytes of each type of value, and 1/sampleParts of the rest.
+	// To estimate the memory that a snapshot needs, [Vet], the dry run of a load, builds the first sampleBytes of each
+	// type of value, and 1/sampleParts of the rest.
 	sampleBytes = 1 << 20
 	sampleParts = 32
 
-	// lookBytes is the most that Look reads of a snapshot.
+	// lookBytes is the most bytes that [Look] reads from the start of a snapshot in search of the first key.
 	lookBytes = 1 << 20
 
 	// rawBytes is how much of the spill file is read at once.

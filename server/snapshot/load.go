@@ -156,7 +156,7 @@ type batch struct {
 	items []rdb.Item
 	// weight counts the keys and elements in items.
 	weight int
-	// limit is the weight at which the batch is full.
+	// limit is the number of keys and elements (weight) at which the batch is full.
 	limit int
 	// demand estimates the bytes that it takes to store the items.
 	demand int
@@ -219,8 +219,8 @@ func (l *loader) send() error {
 	b := l.filling
 	b.read = l.r.Consumed()
 	ample := l.budget.ample(b.demand)
-	// Prefault memory for the keys, except during a load beside the data, when clients are being served. The last batch,
-	// which is all of a small file, needs no huge page.
+	// Prefault memory for the keys, unless this load goes into a second set of databases while clients are being served.
+	// Skip the last batch too, so that a small file, which has only that one, costs no huge page.
 	if _, beside := l.o.Into.(*store.Aside); ample && !beside && b.err == nil {
 		l.o.Store.PrefaultForLoad()
 	}
@@ -314,7 +314,7 @@ func (l *loader) storeAll() error {
 	}
 }
 
-// heads handles the items of b that need no lock, aux fields and functions, and checks the database numbers.
+// heads handles the items of b that need no lock (aux fields and functions), and checks the database numbers.
 func (l *loader) heads(b *batch) error {
 	for i := range b.items {
 		switch it := &b.items[i]; it.Kind {
@@ -451,7 +451,8 @@ type pace struct{ due time.Time }
 // paceLagMax is the most overshoot that a pace makes up for.
 const paceLagMax = 20 * time.Millisecond
 
-// paceAsks is how often a wait checks whether the delay has changed, which ends the wait.
+// paceAsks is how often a load that is sleeping for KeyDelay checks whether the delay has changed, which ends the
+// sleep.
 const paceAsks = 10 * time.Millisecond
 
 // wait sleeps after the given number of keys were processed. asked returns the delay, as Options.KeyDelay does.

@@ -25,8 +25,8 @@ const (
 // repl.FormatSpans.
 const Earlier = "repl-earlier"
 
-// The aux fields of strict mode: the last in-sync set recorded in the data, and the sentinels' claims that the data
-// descends from.
+// The aux fields of strict mode: the last in-sync set recorded in the data, and the data's ancestry. The ancestry lists
+// the claims (a sentinel group's right to issue in-sync sets) under which the data was written.
 const (
 	SyncSet      = "repl-sync-set"
 	SyncAncestry = "repl-sync-ancestry"
@@ -46,7 +46,7 @@ type Head struct {
 	Lost bool
 	// Empty is true if the snapshot has no key.
 	Empty bool
-	// Unplaced is the value of UnplacedStart, or 0.
+	// Unplaced is the Unix time in the aux field [UnplacedStart], or 0 if the snapshot has no such field.
 	Unplaced int64
 	// SecondID is the writer's previous replication id, or "".
 	SecondID     string

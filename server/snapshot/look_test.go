@@ -94,8 +94,8 @@ func TestLookAtOurs(t *testing.T) {
 	}
 }
 
-// FuzzLook compares Look with a full parse. A snapshot that has a key and no EmptyStart must never count as lost, and
-// the returned reader must yield all the bytes.
+// FuzzLook compares Look with a full parse. Look must never report the writer's data as lost if the snapshot has a key
+// and no EmptyStart field, and the returned reader must yield all the bytes.
 func FuzzLook(f *testing.F) {
 	f.Add([]byte(lookHead + lookFunction + lookEnd))
 	f.Add([]byte(lookHead + lookStart + "1" + lookEnd))
@@ -126,8 +126,8 @@ func FuzzLook(f *testing.F) {
 	})
 }
 
-// TestHeadPrecedesPieces checks that the header is written before a value in pieces, which does not share a draft with
-// it.
+// TestHeadPrecedesPieces checks that the RDB header is written before a large value that is saved in pieces, although
+// the two are queued separately.
 func TestHeadPrecedesPieces(t *testing.T) {
 	s := newToyStore(t, -1)
 	for range 5000 {
@@ -135,7 +135,8 @@ func TestHeadPrecedesPieces(t *testing.T) {
 	}
 	g := newValve(false)
 	o := snapshot.Options{Store: s, Version: rdb.V80, Out: g, Aux: []snapshot.Aux{{Name: snapshot.SyncSet, Value: "set"}}}
-	o.SetLimits(400, 800, 1<<30, 1<<30, 1<<30) // With these limits the walk waits until the first pieces are written.
+	// With these limits the snapshot pauses until the list's first pieces are written.
+	o.SetLimits(400, 800, 1<<30, 1<<30, 1<<30)
 	j, err := snapshot.Start(o)
 	if err != nil {
 		t.Fatal(err)

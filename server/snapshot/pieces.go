@@ -8,32 +8,32 @@ import (
 	"valkey/store/rdb"
 )
 
-// pieces tracks the open values: large collections that are being saved a few elements at a time. The walk finishes
-// them one after the other. Until its turn comes, an open value collects the old elements that writes are about to
-// change.
+// pieces tracks the open values: large collections that are being saved a few elements at a time. The snapshot's walk
+// over the keys finishes them one after the other. Until the walk gets to it, an open value collects the old elements
+// that writes are about to change.
 type pieces struct {
 	open []*piece
-	// loose is how many bytes of old elements lie in the open values' drafts, where the memory limits do not count them
-	// yet.
+	// loose is how many bytes of old elements are buffered for the values being saved in pieces, where the memory limits
+	// do not count them yet.
 	loose int
-	// last is the value that got the latest elements, and run is how many bytes it got in a row. Only last may have a
-	// full-size draft, which the others could keep nearly empty for a long time.
+	// last is the value that received the latest elements, and run is how many bytes it received in a row. Only last may
+	// have a full-size output buffer (draft), because the other values could leave theirs nearly empty for a long time.
 	last *piece
 	run  int
 }
 
-// piece is one open value. It implements store.Sink.
+// piece is a large collection that is being saved a few elements at a time (see [pieces]). It implements store.Sink.
 type piece struct {
 	job   *Job
 	line  *line
 	form  store.Form
 	draft *rdb.Draft
-	// whole is true if draft is a full-size one from queue.empty.
+	// whole is true if draft is a full-size buffer, obtained from the method queue.empty.
 	whole bool
 }
 
-// open begins saving a large value in pieces. It is called by the walk, or by a write that is about to change the
-// value.
+// open begins saving a large value in pieces. It is called by the snapshot's walk over the keys, or by a write that is
+// about to change the value.
 func (j *Job) open(db int, e store.Entry) store.Sink {
 	p := &piece{job: j, line: j.queue.begin(), draft: j.queue.fresh()}
 	j.pieces.open = append(j.pieces.open, p)
@@ -49,7 +49,7 @@ func (j *Job) open(db int, e store.Entry) store.Sink {
 func (p *piece) Element(e *store.Element) {
 	j := p.job
 	if j.failed.Load() != nil {
-		return // The next Step aborts the cut.
+		return // The snapshot has failed, and the next Step aborts it.
 	}
 	p.takeTurn()
 	before := p.draft.Len()
@@ -72,7 +72,8 @@ func (p *piece) Element(e *store.Element) {
 	}
 }
 
-// takeTurn makes p the value that is getting elements, and queues any full-size draft of the previous one.
+// takeTurn makes p the value that is receiving elements. If the previous such value has a full-size output buffer, that
+// is queued for encoding.
 func (p *piece) takeTurn() {
 	all := &p.job.pieces
 	if all.last == p {
@@ -87,10 +88,11 @@ func (p *piece) takeTurn() {
 	}
 }
 
-// runs reports whether p has got runBytes of elements in a row, and so is evidently being written out.
+// runs reports whether p has received runBytes of elements in a row, which shows that the snapshot's walk is now
+// writing it out.
 func (p *piece) runs() bool { return p.job.pieces.last == p && p.job.pieces.run >= runBytes }
 
-// End finishes the value, and queues its last draft.
+// End finishes the value, and queues its last output buffer for encoding.
 func (p *piece) End() {
 	j := p.job
 	p.draft.Close(p.form)
@@ -115,7 +117,8 @@ func (p *piece) hand(keys int, last bool) {
 	wake.Up(p.job.wake)
 }
 
-// gather queues the partly filled drafts of all open values, so that they count toward the limits and can be spilled.
+// gather queues the partly filled output buffers (drafts) of all values that are being saved in pieces, so that they
+// count toward the memory limits and can be spilled to disk.
 func (j *Job) gather() {
 	j.pieces.loose = 0
 	for _, p := range j.pieces.open {

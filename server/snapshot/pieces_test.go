@@ -113,8 +113,8 @@ func change(s *store.Store, rng *rand.Rand, pops int) {
 	}
 }
 
-// TestPiecesStandTogether writes to lists while they are saved in pieces, with limits so small that they all wait for
-// each other and are spilled. Loading the snapshot must give exactly the data at its start.
+// TestPiecesStandTogether writes to lists while they are saved in pieces, with limits so small that the lists all wait
+// for each other and are spilled to a file. Loading the snapshot must give exactly the data as of the snapshot's start.
 func TestPiecesStandTogether(t *testing.T) {
 	// The scheduler decides whether a job spills, so more seeds follow until one has.
 	const seedsMin, seedsMax = 20, 1000
@@ -129,7 +129,7 @@ func TestPiecesStandTogether(t *testing.T) {
 		shut := seed%3 == 1
 		out := newValve(shut)
 		o := snapshot.Options{Store: s, Version: rdb.V80, Checksum: true, Out: out, FS: vfs.NewMem(), Spill: "spill"}
-		if shut { // The encoder must not begin, as its buffer would absorb the whole snapshot.
+		if shut { // Delay the encoder, whose buffer would absorb the whole snapshot.
 			o.Out = late{snapshot.Plain{Writer: out}, out.open}
 		}
 		o.SetLimits(int64(1+rng.IntN(400)), 800, 1600, 1<<30, 1<<30)
@@ -162,7 +162,8 @@ func TestPiecesStandTogether(t *testing.T) {
 	}
 }
 
-// TestPiecesAtTheirLimits writes to values in pieces that wait for their turn, until memory or the spill file is full.
+// TestPiecesAtTheirLimits changes large lists, which are saved piecewise, while the snapshot's output is stalled. The
+// snapshot must fail once its memory or its spill file is full.
 func TestPiecesAtTheirLimits(t *testing.T) {
 	for _, c := range []struct {
 		spill         string
@@ -213,7 +214,7 @@ func TestLoadInPieces(t *testing.T) {
 	for _, c := range []struct {
 		what  string
 		nowMs int64
-		// evict is the hold of the lock in which the list is evicted, or 0 for none.
+		// evict says in which acquisition of the lock the list is evicted, or is 0 for never.
 		evict          int
 		loaded, lapsed int64
 	}{{"all", 5000, 0, 2, 0}, {"expired", 5001, 0, 1, 1}, {"evicted", 5000, 20, 2, 0}} {

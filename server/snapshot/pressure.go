@@ -8,20 +8,22 @@ import (
 	"valkey/store"
 )
 
-// pressure tracks how far writes have added old values faster than the job can write or spill them. The engine lock
-// guards it.
+// pressure tracks by how much writes, whose overwritten values the snapshot must keep, have outpaced the writing or
+// spilling of those values. The engine lock guards it.
 type pressure struct {
-	// debt is how many bytes were added above limits.slowFrom that no writer has waited for yet.
+	// debt is how many bytes writers have added to the snapshot's memory above limits.slowFrom, without yet having been
+	// delayed for them.
 	debt int
 	// overdraft is how many bytes were added since the job's memory was last below limits.slowFrom.
 	overdraft int64
 }
 
-// inMemory returns the bytes that are in memory only for the job: queued drafts, orphans and kept pieces.
+// inMemory returns the bytes that stay in memory only for this snapshot: queued buffers of unencoded entries, large
+// values whose keys were deleted or overwritten, and the old content of changed parts of large values.
 func (j *Job) inMemory() int64 { return j.queue.bytes.Load() + j.queue.kept.bytes.Load() }
 
-// Pace implements store.Pacer. A pinned value that was deleted costs nothing until writes need its memory, so writers
-// are throttled as the store grows.
+// Pace throttles writers by grown, the bytes by which the store has grown. A deleted value that the snapshot still
+// needs costs nothing until writes need its memory, so growth is what counts. It implements store.Pacer.
 func (j *Job) Pace(grown int) {
 	if grown > 0 {
 		j.press(grown)
@@ -29,8 +31,8 @@ func (j *Job) Pace(grown int) {
 	j.unpin()
 }
 
-// changing keeps a copy of the bytes between from and to of a pinned value, which a write is about to change. It is a
-// store.Changing.
+// changing is called before a write changes bytes from to to of a large value that the snapshot still needs, and keeps
+// a copy of them. It is a store.Changing.
 func (j *Job) changing(p *store.Pinned, from, to int) {
 	k := &j.queue.kept
 	k.follow(p)
@@ -41,8 +43,8 @@ func (j *Job) changing(p *store.Pinned, from, to int) {
 	}
 }
 
-// pushKeys queues the draft of whole keys. Each of its pinned values counts as an old value once its key is deleted or
-// overwritten.
+// pushKeys queues the draft (buffer) that holds whole keys. It refers to large values instead of copying them, and each
+// of those counts against the snapshot's memory once its key is deleted or overwritten.
 func (j *Job) pushKeys() {
 	pins := slices.Clone(j.draft.Pins()) // Clone the list, since the goroutines may reuse the draft at once.
 	c := j.queue.push(j.draft, j.draftKeys, nil, false)
@@ -55,8 +57,9 @@ func (j *Job) pushKeys() {
 	}
 }
 
-// press is called after a write has added the given number of bytes to the job's memory. As old values pile up, it
-// first starts spilling them, then slows the writer, and finally fails the job.
+// press is called after a write has added the given number of bytes to the snapshot job's memory. As the overwritten
+// values that the snapshot still needs pile up, it first starts spilling them to disk, then slows the writer, and
+// finally fails the job.
 func (j *Job) press(added int) {
 	l, p := &j.o.limits, &j.pressure
 	if j.walking || j.failed.Load() != nil {
@@ -86,7 +89,7 @@ func (j *Job) press(added int) {
 	}
 }
 
-// behind adds the reason to err if the spill file could not be created.
+// behind returns err, with the cause appended if the temporary file for old values could not be created.
 func (j *Job) behind(err error) error {
 	if why := j.spiller.unusable.Load(); why != nil {
 		return fmt.Errorf("%w: %w", err, *why)
@@ -94,8 +97,8 @@ func (j *Job) behind(err error) error {
 	return err
 }
 
-// awaitSpiller waits for up to limit, without releasing the engine lock, until the spiller has caught up or has nothing
-// left to move.
+// awaitSpiller waits for up to limit, without releasing the engine lock, until the spiller, which moves old values to a
+// temporary file, has caught up or has nothing left to move.
 func (j *Job) awaitSpiller(limit time.Duration) {
 	start, timer := time.Now(), time.NewTimer(limit)
 	defer timer.Stop()

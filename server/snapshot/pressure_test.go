@@ -16,9 +16,10 @@ import (
 	"valkey/store/rdb"
 )
 
-// These tests run in virtual time (synctest), where a writer's wait times out only if the spiller is stuck.
+// These tests run in virtual time (synctest), where a write's wait for the snapshot times out only if the goroutine
+// that spills old values to disk is stuck.
 
-// stalled is a job whose reader has stopped, after the walk has gone as far ahead as it may.
+// stalled is a snapshot job whose output is no longer read, and which has already buffered as much as it may.
 type stalled struct {
 	*snapshot.Job
 	s   *store.Store
@@ -121,8 +122,8 @@ func TestOldValuesLeaveMemory(t *testing.T) {
 	}
 }
 
-// TestWalkPausesBetweenValues checks that the walk pauses among many values in pieces, although each is smaller than
-// the queue.
+// TestWalkPausesBetweenValues saves many values that are emitted in pieces, each smaller than the output queue. The
+// snapshot must pause between them when the output stalls, so that its memory stays bounded.
 func TestWalkPausesBetweenValues(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, element := newToyStore(t, 0), noise(1, 200)
@@ -180,8 +181,8 @@ func TestWithoutSpilling(t *testing.T) {
 	}
 }
 
-// TestOldValuesShareDraftsInADelayedJob counts allocations, since one chunk per old value would take memory that the
-// job's statistics do not show.
+// TestOldValuesShareDraftsInADelayedJob checks, by counting allocations, that values saved just before they are
+// overwritten share buffers (drafts). One buffer per value would take memory that the job's statistics do not show.
 func TestOldValuesShareDraftsInADelayedJob(t *testing.T) {
 	const keys = 10_000
 	synctest.Test(t, func(t *testing.T) {

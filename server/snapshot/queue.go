@@ -10,54 +10,59 @@ import (
 	"valkey/store/rdb"
 )
 
-// queue passes filled drafts from the code under the engine lock to the job's goroutines. The order of drafts of whole
-// keys does not matter: each selects its databases itself, and no key is in two. The drafts of a value in pieces must
-// stay together: once its first is taken, nothing else is until its last.
+// queue passes drafts (parts of a snapshot that are not yet encoded) from the code under the engine lock to the
+// snapshot job's goroutines. Drafts that hold whole keys may go in any order: each selects its own databases, and no
+// key is in two. The drafts of a large value that is emitted in pieces must stay together: once the first is taken,
+// nothing else is until the last.
 type queue struct {
 	mu struct {
 		sync.Mutex
-		// keys is the line of drafts of whole keys.
+		// keys is the FIFO for chunks that hold whole keys, as opposed to pieces of one large value.
 		keys line
-		// values has one line for each value in pieces, in the order in which the walk finishes them.
+		// values has one FIFO for each large value that is saved in pieces, in the order in which the snapshot finishes those
+		// values.
 		values []*line
 		// inside is true while the encoder is in the middle of values[0].
 		inside bool
 		free   []*rdb.Draft
-		// spillable lists each *chunk that is in memory and may be spilled. The last would wait longest for the encoder.
+		// spillable lists each *chunk that is in memory and may be moved to the spill file. The last in the list is the one
+		// that the encoder needs latest.
 		spillable list.List
 		// current is the chunk that is being encoded, or nil.
 		current *chunk
 		// released lists the pinned values that Job.unpin is to release under the engine lock.
 		released []release
-		// closed is true once the walk is over, so that no more drafts come.
+		// closed is true once all keys have been visited, so that nothing more is queued.
 		closed bool
-		// cleared is true once the job is over. Anything that the store's worker still pushes is dropped.
+		// cleared is true once the snapshot job is over. Anything that the worker for C modules' values still pushes is
+		// dropped.
 		cleared bool
 	}
 	// worker is the store's worker for the values of C modules. It may be nil.
 	worker   store.OpaqueWorker
 	version  rdb.Version
 	rewrites bool
-	// room is the initial capacity of a new draft, in bytes.
+	// room is the initial capacity of a new [rdb.Draft], in bytes.
 	room     int
 	changing store.Changing
 	kept     kept
 	// releases is true if mu.released is not empty, and can be read without the mutex.
 	releases atomic.Bool
-	// bytes is the size of the drafts and orphans that are queued or being encoded.
+	// bytes is the size of the snapshot data that is queued or being encoded, including pinned values whose keys have
+	// since been deleted or overwritten.
 	bytes atomic.Int64
 	// opaque is the part of bytes that C modules have written.
 	opaque atomic.Int64
-	// pinned is the size of the pinned values in those drafts that their keys still hold.
+	// pinned is the size of the queued pinned values that are still in the keyspace.
 	pinned atomic.Int64
 }
 
-// release says what the goroutines no longer need of a pinned value.
+// release says what the snapshot's encoding and spilling goroutines no longer need of a pinned value.
 type release struct {
 	pin *store.Pinned
-	// unpin is true if the value is no longer read in place.
+	// unpin is true if the snapshot no longer reads the value directly from the store, so that it can be unpinned.
 	unpin bool
-	// drop is true if the value's kept pieces are no longer read.
+	// drop is true if the copies of the value's pieces in queue.kept are no longer needed.
 	drop bool
 }
 
@@ -66,12 +71,12 @@ type line struct {
 	chunks []*chunk
 	// bytes and pinned are this line's share of queue.bytes and queue.pinned.
 	bytes, pinned int64
-	// ended is true once a value's line has its last chunk.
+	// ended is true once the last chunk of a value that is emitted in pieces has been queued here.
 	ended bool
 }
 
-// chunk is a filled draft in the queue, either in memory or in the spill file. A spilled chunk is small, as there may
-// be millions.
+// chunk is a queued part of the snapshot that is not yet encoded, either in memory or in the spill file. The struct is
+// small once spilled, as there may be millions.
 type chunk struct {
 	// resident is nil once the chunk has been spilled or encoded.
 	*resident
@@ -89,13 +94,14 @@ type resident struct {
 	place *list.Element
 	// orphans are the draft's pinned values whose keys have been deleted or overwritten.
 	orphans []*store.Pinned
-	// moved are former orphans that have been unpinned, since all their pieces are kept.
+	// moved are the pinned values whose keys are gone, and that have since been unpinned because queue.kept has a full
+	// copy.
 	moved []*store.Pinned
 	// spilling is true while the spiller is writing the chunk.
 	spilling bool
 }
 
-// begin adds a line for a value that is saved in pieces.
+// begin adds a FIFO for the chunks of a large value that is saved in pieces.
 func (q *queue) begin() *line {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -104,8 +110,8 @@ func (q *queue) begin() *line {
 	return l
 }
 
-// push queues draft d on l, the line of a value in pieces, or with the whole keys if l is nil. last marks a value's
-// final draft.
+// push queues d, a part of the snapshot that is not yet encoded. l is the FIFO of a large value that is emitted in
+// pieces, or nil if d holds whole keys. last marks such a value's final piece.
 func (q *queue) push(d *rdb.Draft, keys int, l *line, last bool) *chunk {
 	pinned := 0
 	for _, p := range d.Pins() {
@@ -128,7 +134,7 @@ func (q *queue) push(d *rdb.Draft, keys int, l *line, last bool) *chunk {
 	return c
 }
 
-// count adds to the memory that is accounted to c, to its line and to the queue.
+// count adds to the memory that is accounted to c, to the FIFO that holds c, and to the queue.
 func (q *queue) count(c *chunk, bytes, pinned int64) {
 	c.bytes += bytes
 	c.line.bytes += bytes
@@ -138,8 +144,8 @@ func (q *queue) count(c *chunk, bytes, pinned int64) {
 	q.pinned.Add(pinned)
 }
 
-// offer makes c the next chunk to be spilled, unless that would mostly write pinned values that their keys still hold,
-// and so free little.
+// offer makes c the next chunk to be moved to the spill file. It does not if c consists mostly of pinned values that
+// are still in the keyspace, since spilling those frees little.
 func (q *queue) offer(c *chunk) {
 	q.withdraw(c)
 	if c != q.mu.current && !c.spilling && c.pinned <= c.bytes*spillWasteMax {
@@ -154,7 +160,8 @@ func (q *queue) withdraw(c *chunk) {
 	}
 }
 
-// orphan records that p, a pinned value in c, has lost its key, so its memory now counts against the job.
+// orphan records that the key of p, a pinned value in c, has been deleted or overwritten, so that p's memory now counts
+// against the snapshot job.
 func (q *queue) orphan(c *chunk, p *store.Pinned) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -167,7 +174,8 @@ func (q *queue) orphan(c *chunk, p *store.Pinned) {
 	q.offer(c)
 }
 
-// currentOrphan returns the chunk that is being encoded and an orphan in it of at least bytesMin, or nil.
+// currentOrphan returns the chunk that is being encoded, and a pinned value in it of at least bytesMin whose key has
+// been deleted or overwritten. It returns nil if there is none.
 func (q *queue) currentOrphan(bytesMin int64) (*chunk, *store.Pinned) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -181,7 +189,8 @@ func (q *queue) currentOrphan(bytesMin int64) (*chunk, *store.Pinned) {
 	return nil, nil
 }
 
-// orphanMoved schedules orphan p to be unpinned, once all its pieces are kept.
+// orphanMoved schedules p, a pinned value whose key is gone, to be unpinned. It is called once all of the value has
+// been copied to q.kept.
 func (q *queue) orphanMoved(c *chunk, p *store.Pinned) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -242,8 +251,8 @@ func (q *queue) next() (c *chunk, over bool) {
 	return c, false
 }
 
-// ahead returns how many bytes the walk is ahead of the encoder. Chunks that must wait for the end of a value in pieces
-// do not count, since pausing the walk for them would keep it from reaching that end.
+// ahead returns how many bytes the scan of the keys has queued ahead of the encoder. Chunks that must wait for the end
+// of a value saved in pieces do not count, since pausing the scan for them would keep it from reaching that end.
 func (q *queue) ahead() int64 {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -257,8 +266,8 @@ func (q *queue) ahead() int64 {
 	return bytes
 }
 
-// newest returns the chunk that would wait longest in memory, for the spiller, or nil. The chunk keeps its position in
-// its line.
+// newest returns the chunk to spill next, the one that the encoder needs last, or nil. The chunk keeps its position in
+// its FIFO.
 func (q *queue) newest() *chunk {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -335,12 +344,12 @@ func reusable(d *rdb.Draft) bool {
 	return d.Cap() >= draftRoom && d.Cap() <= min(2*max(draftRoom, d.Copied()), freeDraftBytesMax)
 }
 
-// fresh returns a draft without a preallocated buffer, for content that may stay short for a long time.
+// fresh returns an [rdb.Draft] without a preallocated buffer, for content that may stay small for a long time.
 func (q *queue) fresh() *rdb.Draft {
 	return &rdb.Draft{Version: q.version, Changing: q.changing, Rewrites: q.rewrites}
 }
 
-// empty returns an empty draft of full size, reusing one if it can.
+// empty returns an empty [rdb.Draft] with a full-size buffer, reusing one if it can.
 func (q *queue) empty() *rdb.Draft {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -355,7 +364,8 @@ func (q *queue) empty() *rdb.Draft {
 	return d
 }
 
-// takeReleased returns and clears the list of pinned values that the goroutines have finished with.
+// takeReleased returns and clears the list of pinned values that the encoding and spilling goroutines have finished
+// with.
 func (q *queue) takeReleased() []release {
 	if !q.releases.Load() {
 		return nil

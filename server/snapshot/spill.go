@@ -13,8 +13,9 @@ import (
 	"valkey/store/rdb"
 )
 
-// spiller moves old values from memory to a temporary file while Options.Out is too slow. A spilled draft keeps its
-// position in the queue, and is copied from the file when its turn comes.
+// spiller moves the overwritten values that a snapshot still needs from memory to a temporary file, while Options.Out
+// is too slow. A spilled buffer of entries keeps its position in the output queue, and is copied from the file when its
+// turn comes.
 type spiller struct {
 	job *Job
 	// wake tells the goroutine that there is too much in memory. Its capacity is 1.
@@ -59,7 +60,7 @@ func (s *spiller) ask() {
 	}
 }
 
-// busy reports whether waiting for the spiller may free memory.
+// busy reports whether a request to spill to disk is still pending and can be served, so that waiting may free memory.
 func (s *spiller) busy() bool { return s.served.Load() < s.asked.Load() && s.unusable.Load() == nil }
 
 // end stops the goroutine and waits for it. It may be called repeatedly.
@@ -101,7 +102,7 @@ func (s *spiller) giveUp(err error) {
 	wake.Up(s.progress)
 }
 
-// drain writes old values to the file until few are left in memory.
+// drain spills the overwritten values that the snapshot still needs to the file, until few are left in memory.
 func (s *spiller) drain() error {
 	j := s.job
 	for j.inMemory() > j.o.limits.spillFrom/2 && j.failed.Load() == nil {
@@ -169,8 +170,8 @@ func (s *spiller) spillPiece(id pieceID, piece []byte) error {
 	return err
 }
 
-// spillOrphan spills an orphan of the chunk that is being encoded, piece by piece. A slow Out could otherwise keep it
-// in memory indefinitely.
+// spillOrphan spills p piece by piece. p is an orphan: a large value whose key has been deleted or overwritten, and
+// that the chunk being encoded still refers to. A slow Options.Out could otherwise keep it in memory indefinitely.
 func (s *spiller) spillOrphan(c *chunk, p *store.Pinned) error {
 	j := s.job
 	for id := (pieceID{of: p}); id.number*keptBytes < len(p.Bytes()) && j.failed.Load() == nil; id.number++ {

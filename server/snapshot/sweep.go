@@ -6,8 +6,8 @@ import (
 	"valkey/store"
 )
 
-// sweep drops expired hash fields, and hashes that have no other fields. It runs after the whole load, since a hash may
-// arrive in pieces.
+// sweep drops expired hash fields, and deletes hashes that this leaves empty. It runs after the whole load, since a
+// hash may arrive in pieces.
 func (l *loader) sweep() {
 	for i := range l.o.Store.Databases() {
 		for cursor, more := uint64(0), true; more; more = cursor != 0 {

@@ -80,7 +80,7 @@ type vetter struct {
 
 // sample relates the memory that values of one type really take to their estimate by demandOf.
 type sample struct {
-	// seen and tried are the sums of demandOf over all values, and over those that were built.
+	// seen and tried are the estimated bytes (demandOf) of all values, and of those that were built to be measured.
 	seen, tried int
 	taken       int
 }
@@ -110,7 +110,8 @@ func (v *vetter) take(it rdb.Item) (err error) {
 	return v.takeBreak()
 }
 
-// takeBreak acts once every batchBytes: it lets a caller that holds the engine lock yield, and checks Quit.
+// takeBreak lets a caller that holds the engine lock yield, and checks Quit. It does so only once per batchBytes of
+// input.
 func (v *vetter) takeBreak() error {
 	if v.in.Offset() < v.breakAt {
 		return nil
