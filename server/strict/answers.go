@@ -12,33 +12,38 @@ import (
 	"valkey/server/strict/core"
 )
 
-// answers is a replica's side of the beats, the heartbeats that its primary sends on a second connection. Each answer
-// grants a lease. The value lives for as long as the replica follows one link under one run id.
+// answers is a replica's state for answering beats, the heartbeats that its primary sends on a second connection. Each
+// answer grants the primary a lease to serve data. The state lives for as long as the replica follows one replication
+// link under one run id.
 type answers struct {
 	run  string
 	stop context.CancelFunc
 
-	// granted is when (by sinceBoot) the last beat that asked for a lease arrived, or 0 if none has.
+	// granted is when the last heartbeat that asked for a lease arrived from the primary, on the sinceBoot clock, or 0 if
+	// none has.
 	granted atomic.Int64
-	// asked is the lease length that the last such beat asked for.
+	// asked is the lease length that the primary last asked for in a heartbeat.
 	asked atomic.Int64
-	// bound is when the last of the leases granted by these answers ends, or 0.
+	// bound is when the last lease that this replica has granted its primary by answering heartbeats ends, or 0.
 	bound atomic.Int64
-	// committed is the offset up to which every member has the stream, or 0 until a beat has said so.
+	// committed is the offset up to which every member of the in-sync set has the stream, or 0 until a heartbeat from the
+	// primary has reported it.
 	committed atomic.Int64
-	// hog is link.Beat.Hog of the last beat that asked for a lease, or nil; see hog.go.
+	// hog names the session in whose command the primary was stuck, as of the last heartbeat that asked for a lease. It
+	// may be nil; see hog.go.
 	hog atomic.Pointer[string]
 }
 
 const (
 	// beatsRefusedPause is how long a replica waits before it asks for beats again, after its primary has refused.
 	beatsRefusedPause = time.Minute
-	// committedLasts is how long after the last beat a replica still keeps uncommitted stream in its backlog for the other
-	// members.
+	// committedLasts is how long after its primary's last heartbeat a replica still keeps the uncommitted part of the
+	// stream in its backlog, for the other members of the in-sync set.
 	committedLasts = 5 * syncset.Lease
 )
 
-// answerBeats starts a goroutine that answers the beats of l's primary under the given run id, unless one is running.
+// answerBeats starts a goroutine that answers the heartbeats of l's primary under the given run id, unless one is
+// running.
 func (m *Mode) answerBeats(l *link.Link, run string) {
 	if m.answers != nil && m.answers.run == run {
 		return
@@ -84,8 +89,8 @@ func (a *answers) lease(now time.Duration) time.Duration {
 	return core.AckLease(time.Duration(a.asked.Load()), askedAt, now)
 }
 
-// uncommitted returns the offset from which another member may lack the stream, and so from which the backlog must be
-// kept. Without a recent beat it returns repl.KeepNothing.
+// uncommitted returns the offset from which another member of the in-sync set may lack the stream, and so from which
+// the backlog must be kept. Without a recent heartbeat from the primary it returns repl.KeepNothing.
 func (a *answers) uncommitted(now time.Duration) int64 {
 	if now-time.Duration(a.granted.Load()) > committedLasts {
 		return repl.KeepNothing
@@ -93,8 +98,9 @@ func (a *answers) uncommitted(now time.Duration) int64 {
 	return a.committed.Load()
 }
 
-// Unlinked is called when the replica stops following its link's stream, which precedes every promotion. It stops
-// answering beats before it reads when their leases end, so the rules know of every lease that was granted.
+// Unlinked is called when the replica stops following its primary's stream, which precedes every promotion. It stops
+// answering the primary's heartbeats, each answer being a lease, and only then reads when the last lease ends. So
+// m.rules learns of every lease that was granted.
 func (m *Mode) Unlinked() {
 	a := m.answers
 	if a == nil {

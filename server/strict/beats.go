@@ -17,34 +17,38 @@ import (
 // beats is a primary's side of the beats: heartbeats that renew its lease over a second connection to each replica. One
 // goroutine per replica sends them, so they continue while the loops wait for the disk or run a long command.
 type beats struct {
-	// news is what a beat carries: the committed offset, or notLeading.
+	// news is the value that each heartbeat carries: the committed offset, or notLeading.
 	news atomic.Int64
-	// hint is the lease length that the sentinels suggest: a copy of core.Server.Hint for the senders.
+	// hint is the lease length that the sentinels suggest: a copy of core.Server.Hint for the goroutines that send
+	// heartbeats.
 	hint    atomic.Int64
 	running func() Running
 	senders []*sender
 }
 
-// notLeading is the news in a beat of a server that leads no in-sync set. Such a beat asks for no lease.
+// notLeading is the link.Beat.News of a server that is not the primary of an in-sync set. Such a heartbeat asks for no
+// lease.
 const notLeading = -1
 
-// sendersMax is how many replicas get beats. Any others renew the lease through the stream alone.
+// sendersMax is how many replicas get heartbeats that renew the primary's lease. Any others renew it through the
+// replication stream alone.
 const sendersMax = 128
 
-// sender sends the beats to one replica.
+// sender sends lease-renewing heartbeats to one replica.
 type sender struct {
 	run string
-	// takesLength is true if the replica understands beats that ask for a specific lease length.
+	// takesLength is true if the replica understands heartbeats that ask for a specific lease length.
 	takesLength bool
-	// answered is the replica's latest grant, or nil until it has granted a lease.
+	// answered is the latest heartbeat by which the replica has granted a lease, or nil if it has granted none.
 	answered atomic.Pointer[grant]
 	ended    atomic.Bool
 }
 
-// grant is an answered beat: when it was sent (by sinceBoot), and the lease length that it asked for.
+// grant is a heartbeat that a replica has answered: when it was sent (by sinceBoot), and the lease length that it asked
+// for.
 type grant struct{ sent, length time.Duration }
 
-// SendBeats implements replication.Beats.
+// SendBeats implements replication.Beats: it takes over cl's connection to send the heartbeats that renew the lease.
 func (m *Mode) SendBeats(cl *session.Client, run string) bool {
 	conn, ok := cl.Link.(*netloop.Conn)
 	if !ok {
@@ -55,7 +59,7 @@ func (m *Mode) SendBeats(cl *session.Client, run string) bool {
 		m.Engine.Workers.Go(func(ctx context.Context) {
 			ctx, hangUp := context.WithCancel(ctx)
 			defer hangUp()
-			// The error is ignored, since losing a beat only shortens the lease.
+			// Close's error is ignored, since losing a heartbeat only shortens the lease.
 			context.AfterFunc(ctx, func() { _ = conn.Close() })
 			added := false
 			m.Engine.Workers.Hold(func() { added = m.beats.add(s) })
@@ -76,7 +80,7 @@ func (b *beats) add(s *sender) bool {
 	return true
 }
 
-// send sends beats on conn until the connection fails or ctx ends. It runs without the engine lock.
+// send sends lease-renewing heartbeats on conn until the connection fails or ctx ends. It runs without the engine lock.
 func (s *sender) send(ctx context.Context, conn link.BeatConn, b *beats) {
 	defer s.ended.Store(true)
 	var pace core.Pace
@@ -104,7 +108,7 @@ func (s *sender) send(ctx context.Context, conn link.BeatConn, b *beats) {
 	}
 }
 
-// exchange tells the rules which beats were answered, and the senders what to say next.
+// exchange tells rules which heartbeats were answered, and tells the sending goroutines what to put in the next ones.
 func (b *beats) exchange(rules *core.Server, now time.Duration) {
 	b.hint.Store(int64(rules.Hint(now)))
 	if rules.State() != syncset.Leading {

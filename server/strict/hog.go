@@ -10,24 +10,27 @@ import (
 // front port would send that command to the successor, which must not run it, or it would be replaced too. So the
 // beats, which continue while the primary is busy, tell the replicas which session it is.
 
-// Running identifies the kept session whose commands a primary is executing.
+// Running identifies the session whose commands a primary is executing, if a proxy keeps that session across failovers.
 type Running struct {
-	// Session is empty while no kept session is executing.
+	// Session is empty while no session that a proxy keeps across failovers is executing.
 	Session string
-	// Number tells this turn (one run of the session's commands) from its other turns.
+	// Number distinguishes this stretch of execution from the session's earlier and later ones.
 	Number uint64
 }
 
-// hogBeats is how many beats in a row must find the same turn still running before its session counts as a hog.
+// hogBeats is how many heartbeats in a row must find a session executing without a break before it counts as a hog, the
+// session that keeps the primary busy.
 const hogBeats = 3
 
-// hogWatch remembers what was running at a sender's last beat, and for how many beats in a row.
+// hogWatch remembers which session was executing when the last heartbeat was sent, and for how many heartbeats in a
+// row.
 type hogWatch struct {
 	last  Running
 	beats int
 }
 
-// look records what is running now. It returns the session to name in the next beat's Hog field, or "".
+// look records what is running now. It returns the session that has kept the primary busy for hogBeats heartbeats, for
+// the next heartbeat's Hog field, or "".
 func (w *hogWatch) look(now Running) string {
 	if now != w.last {
 		*w = hogWatch{last: now}
@@ -39,9 +42,9 @@ func (w *hogWatch) look(now Running) string {
 	return now.Session
 }
 
-// noteHog remembers the hog named in the last beat, when the sentinels order this replica to lead or to detach. The
-// beat must be recent: a primary that died or froze during a long command sends no more beats, and the command is then
-// not to blame.
+// noteHog remembers which session, according to the primary's last heartbeat, was keeping the primary busy (the hog).
+// It runs when the sentinels order this replica to lead or to detach. The heartbeat must be recent: a primary that died
+// or froze during a long command sends no more, and the command is then not to blame.
 func (m *Mode) noteHog() {
 	a := m.answers
 	if a == nil {

@@ -17,7 +17,8 @@ func (m *Mode) Status() *engine.StrictStatus {
 		State: string(r.State), Set: r.Last.Number.String(), Members: members(r.Last),
 		LeaseMs: m.rules.LeaseLeft(m.now).Milliseconds(), Committed: m.rules.Committed(),
 	}
-	if r.Leased { // Health checks take 0 for an outage, which the late renewal of a short lease is not.
+	// Report at least 1 ms: health checks treat 0 as an outage, but a short lease that is renewed late is not one.
+	if r.Leased {
 		s.LeaseMs = max(s.LeaseMs, 1)
 	}
 	if !r.Leased && !m.following() {

@@ -11,8 +11,8 @@ import (
 )
 
 // Grant is called when a replica has received something from its primary and is about to acknowledge it. It returns the
-// run id to acknowledge under, or "" if the replica must not acknowledge as a member of an in-sync set. lease is the
-// length that the acknowledgement grants.
+// run id to acknowledge under, or "" if the replica must not acknowledge as a member of an in-sync set. lease is how
+// long the acknowledgement entitles the primary to serve.
 func (m *Mode) Grant(l *link.Link) (run string, lease time.Duration) {
 	if !m.on || m.history.Voided() {
 		m.Unlinked()
@@ -36,7 +36,8 @@ func (m *Mode) Ended() syncset.Number { return m.ended }
 func (m *Mode) Examine(record, ancestry string, offset int64) (stay time.Duration, err error) {
 	last, _ := syncset.ParseSet(record) // A missing or unreadable record counts as older than any other.
 	offered, own := core.Data{Last: last, Offset: offset}, m.holdings()
-	// With an unreadable ancestry, the snapshot descends from no other claim.
+	// An unreadable ancestry counts as empty: the snapshot then descends from no earlier claim (a sentinel group's
+	// numbered right to issue in-sync sets).
 	offered.Ancestry, _ = syncset.ParseAncestry(ancestry, last.Number)
 	if m.rules.Welcomes(offered, own) {
 		return 0, nil

@@ -37,7 +37,7 @@ type Options struct {
 	// Detach closes a replica's link to its primary, and waits for pause before reconnecting.
 	Detach func(pause time.Duration)
 
-	// Running returns the kept session whose command is being executed. It needs no lock.
+	// Running returns the front port session whose command is being executed. It needs no lock.
 	Running func() Running
 }
 
@@ -63,7 +63,7 @@ type Mode struct {
 	beats beats
 	// answers is nil unless the server is a replica that follows a stream in strict mode.
 	answers *answers
-	// hog is the session that TakeHog returns.
+	// hog is the session whose command caused the previous primary to be replaced, or ""; see TakeHog.
 	hog string
 
 	// unsynced is the end offset of an in-sync set's record that is withheld from the replicas until the AOF has fsynced
@@ -135,8 +135,8 @@ func (m *Mode) data() core.Data {
 	return core.Data{Last: m.history.Record(), Offset: m.history.Offset()}
 }
 
-// holdings extends data by the fields needed to judge a full sync. They include a count of the keys, which is too slow
-// for every batch.
+// holdings is like [Mode.data], but adds the fields needed to judge whether a full sync could lose writes. One of them
+// needs a count of the keys, which is too slow for every batch.
 func (m *Mode) holdings() core.Data {
 	d := m.data()
 	d.Ancestry = m.history.Ancestry()
@@ -159,12 +159,13 @@ func (m *Mode) Begin() {
 		m.beats.exchange(m.rules, m.now)
 		m.judge()
 	case m.data().Promised() && !m.following() && !m.Storage.Loading():
-		// A record without members marks the end of strict mode in the stream.
+		// An in-sync set without members marks the end of strict mode in the stream.
 		m.record(syncset.Set{Number: m.history.Record().Number})
 	}
 }
 
-// judge tells the barrier whether a primary may serve, or whether clients may be taking a replica for the primary.
+// judge updates the barrier, which admits or holds back commands. On a primary it says whether the server may serve
+// data; on a replica, whether clients may be taking it for the primary.
 func (m *Mode) judge() {
 	m.history.SetUnled(!m.following() && m.rules.State() != syncset.Leading)
 	if m.following() {
@@ -209,7 +210,7 @@ func (m *Mode) obstacle() (why error, lasting bool) {
 	case !m.asked:
 		return errNoSentinel, true
 	case state == syncset.Idle && m.strictReplicas() < needed:
-		// Data from an in-sync set suggests a new primary, whose replicas are still reconnecting.
+		// If the data comes from an in-sync set, this is probably a new primary whose replicas are still reconnecting.
 		return errFewReplicas, !m.data().Promised()
 	default:
 		return engine.ErrNoSet, false
@@ -225,14 +226,15 @@ func (m *Mode) strictReplicas() (n int) {
 	return n
 }
 
-// renewalPoll is how often a primary whose short lease has lapsed polls for a late answer, since beats wake no loop.
+// renewalPoll is how often a primary whose short lease has lapsed polls for a late answer to its heartbeats. It must
+// poll because those answers wake no event loop.
 const renewalPoll = time.Millisecond
 
 var wireProbe = resp.AppendCommand(nil, "PING")
 
-// Step runs at the end of a batch, before the stream is sent. It begins a set that is due, appends probes, and releases
-// committed replies. It returns when it must run next, or 0. handingOver means that a FAILOVER is waiting for its
-// target.
+// Step runs at the end of a batch, before the stream is sent. It starts leading an in-sync set that is due, appends the
+// PINGs that renew the lease, and releases committed replies. It returns when it must run next, or 0. handingOver means
+// that a FAILOVER is waiting for its target.
 func (m *Mode) Step(nowMs clock.Instant, handingOver bool) (nextMs clock.Instant) {
 	if m.unsynced > 0 {
 		m.sendSynced()
@@ -273,9 +275,9 @@ func (m *Mode) probe(handingOver bool) (wait time.Duration) {
 	return core.ProbePeriod
 }
 
-// keepUncommitted makes the backlog keep the part of the stream that a member may lack. A new primary keeps what it
-// kept as a replica until it has a committed offset. The write window bounds that amount, except while the primary
-// refuses commands: published messages then bypass the window, so nothing extra is kept.
+// keepUncommitted makes the backlog keep the part of the stream that an in-sync replica may lack. Until a new primary
+// has a committed offset, it keeps what it kept as a replica. Write throttling bounds that amount, except while the
+// primary refuses commands: published messages then bypass the throttle, so nothing extra is kept.
 func (m *Mode) keepUncommitted() {
 	if m.verdict == core.Refuse && m.rules.State() == syncset.Leading {
 		m.history.Keep(repl.KeepNothing)
@@ -284,15 +286,15 @@ func (m *Mode) keepUncommitted() {
 	}
 }
 
-// lead begins the in-sync set that the server has taken, by appending its record. If leases that the server has granted
-// are still running, it returns the time left instead.
+// lead starts leading the in-sync set that the server has accepted from a sentinel, by appending the set's record to
+// the replication stream. If leases that the server has granted are still running, it returns the time left instead.
 func (m *Mode) lead() (wait time.Duration) {
 	x, wait, ok := m.rules.Due(m.now)
 	if !ok || wait > 0 {
 		return wait
 	}
 	if m.rules.State() != syncset.Leading && m.Storage.KeepsAll() && m.Storage.Durable() < 0 {
-		return 0 // The AOF has no base yet, so a restart would load older files that lack the record.
+		return 0 // The AOF has no base file yet, so a restart would load older files that lack the in-sync set's record.
 	}
 	if m.Storage.KeepsAll() {
 		m.history.Withhold(true)
@@ -308,7 +310,7 @@ func (m *Mode) lead() (wait time.Duration) {
 	return 0
 }
 
-// sendSynced stops withholding a set's record from the replicas once the AOF has fsynced it, or once it could not
+// sendSynced lets the record of a new in-sync set go to the replicas once the AOF has fsynced it, or once it could not
 // survive a power cut anyway. No timer is needed, since each completed fsync triggers a batch.
 func (m *Mode) sendSynced() {
 	durable := m.Storage.Durable()
@@ -318,7 +320,8 @@ func (m *Mode) sendSynced() {
 	}
 }
 
-// record appends the record of in-sync set x to the replication stream, and creates the backlog if there is none.
+// record appends a description of the in-sync set x to the replication stream, and creates the backlog if there is
+// none.
 func (m *Mode) record(x syncset.Set) {
 	h := m.history
 	if !h.Active() {
@@ -356,8 +359,8 @@ func (m *Mode) Obey(o syncset.Order, mayLead bool) syncset.Report {
 	return m.rules.Report(m.holdings(), m.now)
 }
 
-// rename passes the history's run id and data id to the rules. They change when a data id is loaded from the files, and
-// after a loss of data.
+// rename updates the server's identity in m.rules from the replication history. The identity is the run id and the data
+// id; it changes when a data id is loaded from the files, and after a loss of data.
 func (m *Mode) rename() {
 	if id := core.Identity(m.history.Holder()); id != m.rules.Identity() {
 		m.rules.Rename(id)
@@ -384,8 +387,8 @@ func (m *Mode) Promoted() {
 	m.Begin()
 }
 
-// Release is called in a hand-over, when the old primary confirms that it has stopped leading the set numbered ended.
-// This server then need not wait for the leases that it granted.
+// Release is called in a planned failover, when the old primary confirms that it has stopped leading the in-sync set
+// whose number is in ended. This server then need not wait for the leases that it granted to expire.
 func (m *Mode) Release(ended syncset.Number) {
 	if !ended.IsZero() {
 		m.rules.Release(ended, m.data())
@@ -416,8 +419,9 @@ func (m *Mode) Acknowledged(cl *session.Client) {
 // Dropped is called when a replica's link has closed.
 func (m *Mode) Dropped(cl *session.Client) { m.rules.HungUp(cl.Replica.Run) }
 
-// HandOverAck returns the offset that replica cl counts as having reached in a FAILOVER. Under an in-sync set that is
-// the committed offset, so that no held reply is lost with the role, or -1 if cl is not a member.
+// HandOverAck returns the offset that replica cl counts as having reached in a FAILOVER. With an in-sync set it is the
+// committed offset, so that no reply is still waiting for its commit when the role changes. It is -1 if cl is not in
+// that set.
 func (m *Mode) HandOverAck(cl *session.Client) int64 {
 	switch {
 	case m.rules.State() != syncset.Leading:

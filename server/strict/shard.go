@@ -7,16 +7,16 @@ import (
 	"valkey/server/strict/core"
 )
 
-// Standing returns the server's state in strict mode, for a cluster shard. It is as of the start of this batch, or of
-// the last sentinel's order in it.
+// Standing returns the server's state in strict mode, for a cluster shard. The state is as of the start of the current
+// batch of commands or, if the batch included commands from a sentinel, as of the last of those.
 func (m *Mode) Standing() core.Standing {
 	st := m.rules.Standing(m.data())
 	st.Serves = !st.Set.IsZero() && m.verdict == core.Serve
 	return st
 }
 
-// Synced returns the offset up to which every member of the in-sync set has the stream on disk. laggard is the address
-// of the member that is furthest behind. A server that leads no set returns 0.
+// Synced returns the offset up to which every member of the in-sync set has the replication stream on disk. laggard is
+// the address of the member that is furthest behind. A server that is not the primary of an in-sync set returns 0.
 func (m *Mode) Synced() (offset int64, laggard string) {
 	offset = m.rules.Committed()
 	if offset == 0 {

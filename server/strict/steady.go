@@ -2,8 +2,8 @@ package strict
 
 import "valkey/server/strict/core"
 
-// Steady reports whether reads that have already arrived may run without a call of Begin, which would change nothing
-// for them. It needs the engine lock only in shared mode.
+// Steady reports whether read commands that have already arrived may skip [Mode.Begin], because its check of the lease
+// would change nothing for them. The caller needs to hold the engine lock only for reading.
 func (m *Mode) Steady() bool {
 	switch {
 	case !m.on:

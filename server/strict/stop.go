@@ -32,8 +32,9 @@ func (m *Mode) Stop() {
 	}
 }
 
-// Resume reads and deletes the mark of an orderly stop, if there is one, and keeps its data id if no write is missing.
-// It runs after the data is loaded, and before the first report to a sentinel.
+// Resume reads and deletes the file that marks an orderly stop, if there is one. If no write is missing, the server
+// keeps the data id from that file, which shows the sentinels that it has lost nothing. Resume runs after the data is
+// loaded, and before the first report to a sentinel.
 func (m *Mode) Resume() {
 	mark, err := m.takeMark()
 	switch {
@@ -61,8 +62,9 @@ func (m *Mode) takeMark() (core.Mark, error) {
 	return core.ParseMark(strings.TrimSpace(string(text)))
 }
 
-// recorded shows the last in-sync set to the rules, which may renew the data id. It runs before the server acknowledges
-// the set's record, so that the files note the new id together with the set that names it.
+// recorded passes the last in-sync set in the data to the state machine, which may then renew the data id (this
+// server's proof that it has lost no write). It runs before the server acknowledges that set, so that the files store
+// the new id together with the set that names it.
 func (m *Mode) recorded() {
 	if m.rules.Recorded(m.history.Record()) {
 		m.history.SetHolder(repl.Holder(m.rules.Identity()))

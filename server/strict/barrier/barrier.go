@@ -19,10 +19,11 @@ import (
 	"valkey/server/engine/state"
 )
 
-// Barrier is the barrier of one server. The engine lock guards it.
+// Barrier enforces strict mode on one server: it stops commands on data without a lease, and holds replies until the
+// in-sync replicas have the writes. The engine lock guards it.
 type Barrier struct {
 	server *engine.Parts
-	// reaches caches the reach of each command, indexed by Decl.ID.
+	// reaches caches how much of the data each command can read or change, indexed by Decl.ID.
 	reaches []reach
 
 	// The next five fields are the barrier's bits among the engine's states.
@@ -33,9 +34,9 @@ type Barrier struct {
 	notServing state.Set
 	// throttled is set while writers wait for the in-sync replicas to catch up.
 	throttled state.Set
-	// marking is set while running is not empty.
+	// marking is set while a command whose reply may have to be held is in progress: while the field running is not empty.
 	marking state.Set
-	// graced is set while the primary refuses commands, but lets newly connected clients wait; see grace.
+	// graced is set while the primary refuses commands, except that those of newly connected clients wait; see [grace].
 	graced state.Set
 
 	// access is what the primary may do. It is meaningful only while enabled is set.
@@ -51,7 +52,8 @@ type Barrier struct {
 	running []runningCommand
 	// holding lists the clients with held replies that may still be released.
 	holding []*session.Client
-	// releaseDue is true if, since the last Release, committed has grown or a hold was added with markPending.
+	// releaseDue is true if Release has work to do: since its last call, committed has grown, or a reply was held whose
+	// offset is not known yet (markPending).
 	releaseDue bool
 
 	// refs is scratch space for a command's keys.
@@ -62,7 +64,7 @@ type Barrier struct {
 type Access struct {
 	// HasSet is true if the primary leads an in-sync set, and so may append to the stream.
 	HasSet bool
-	// Serves is true if the primary also has the lease.
+	// Serves is true if the primary has both an in-sync set and the lease, and so may run commands on data.
 	Serves bool
 	// Refusal is the error for commands on data while the primary does not serve. If it is nil, they wait.
 	Refusal error
@@ -77,7 +79,7 @@ type former struct {
 	// lastID is the highest id among the clients that may have connected to reach the primary. It is anyClient while new
 	// clients may still do so.
 	lastID uint64
-	// exemptID is the client that sent REPLICAOF, and so knows the new role.
+	// exemptID is the id of the client that sent REPLICAOF, which knows that this server is no longer the primary.
 	exemptID uint64
 	// diverged is true until this former primary has synchronized with its successor.
 	diverged bool
@@ -161,11 +163,12 @@ func (b *Barrier) refuseBlocked() {
 	}
 }
 
-// Refuses reports whether the primary refuses commands on data. The commands of a covered session (one that can outlast
-// a failover; see package sessions) wait instead.
+// Refuses reports whether the primary refuses commands on data. Even then, the commands of a session that can survive a
+// failover (see package sessions) wait rather than fail.
 func (b *Barrier) Refuses() bool { return b.on() && b.access.Refusal != nil }
 
-// Reconsider applies the refusal to sessions that were spared because they were covered, and no longer are.
+// Reconsider extends the primary's refusal of commands to the sessions that were allowed to wait because they could
+// survive a failover, and no longer can.
 func (b *Barrier) Reconsider() {
 	b.server.Pauses.Recheck()
 	b.refuseBlocked()
@@ -210,8 +213,8 @@ func (b *Barrier) reset() {
 	b.allow(Access{HasSet: true, Serves: true})
 }
 
-// Named records whether sentinels may be sending clients to this replica as the primary. If so, the clients that are
-// already connected count as misled too.
+// Named records whether sentinels may be naming this replica as the primary. If so, all its clients, including those
+// already connected, count as having possibly connected to reach the primary.
 func (b *Barrier) Named(named bool) {
 	if named {
 		b.former.lastID = anyClient

@@ -85,7 +85,8 @@ func (s stalled) lines(text string) (sent, held string) {
 	return s.run(calls...)
 }
 
-// aboutTheServer are commands whose replies vary with the process. They show no value, and must answer during a stall.
+// aboutTheServer are commands whose replies vary with the process. They show no key's value, and must be answered even
+// while the replicas acknowledge nothing.
 var aboutTheServer = map[string]bool{
 	"info": true, "client": true, "hello": true, "memory|stats": true, "memory|doctor": true, "latency": true,
 	"memory|malloc-stats": true, "debug": true, "role": true, "lolwut": true, "acl": true, "commandlog": true,
@@ -276,8 +277,8 @@ func TestCommandThatYields(t *testing.T) {
 	}
 }
 
-// TestManyDirtyKeys checks that a key is held exactly until its change is committed, across many swaps of the
-// generations.
+// TestManyDirtyKeys checks that a reply that shows a key is held back exactly until the key's change is committed. It
+// writes enough keys for dirtyKeys to swap its old and new generations many times.
 func TestManyDirtyKeys(t *testing.T) {
 	const keys, lag = 5000, 700
 	s := newStalled(t)

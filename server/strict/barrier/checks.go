@@ -34,8 +34,8 @@ func reachOf(d *command.Decl) reach {
 	}
 }
 
-// reachOf returns the reach of command d. A C module's command reaches everything, whatever it declares, since a module
-// may open any key and keep data outside keys.
+// reachOf returns how much of the data command d can read or change. For a C module's command that is everything,
+// whatever it declares, since a module may open any key and keep data outside keys.
 func (b *Barrier) reachOf(d *command.Decl) reach {
 	if d.ID >= len(b.reaches) {
 		return reachAll
@@ -43,8 +43,8 @@ func (b *Barrier) reachOf(d *command.Decl) reach {
 	return b.reaches[d.ID]
 }
 
-// reach returns the reach of one call. EXEC is special: its reply shows whether watched keys have changed, and whether
-// its conditions hold. The transaction's commands are judged separately.
+// reach returns how much of the data one call can read or change. EXEC is special: its reply shows whether watched keys
+// have changed, and whether its conditions hold. The transaction's commands are judged separately.
 func (b *Barrier) reach(c *engine.Call) reach {
 	if cl := c.Client; (cl.DirtyCAS || len(cl.Watched) > 0) && c.Cmd.Is("exec") {
 		return reachAll
@@ -83,12 +83,13 @@ func (b *Barrier) formerPrimary(c *engine.Call) engine.Verdict {
 	return engine.Refuse(errDiverged)
 }
 
-// misleadsNobody is the formerPrimary check for a read under the shared lock. It reports whether the read may proceed.
+// misleadsNobody is the variant of [Barrier.formerPrimary] for a read under the shared lock. The read may proceed
+// unless the client may take this replica for the primary, or the data may never have been committed.
 func (b *Barrier) misleadsNobody(c *engine.Call, _ []engine.KeyName) bool {
 	return !b.former.misleads(c.Client) && !b.former.diverged
 }
 
-// awaitLease delays or refuses commands on data while the primary does not serve.
+// awaitLease delays or refuses commands on data while the primary may not serve them, as when it has no lease.
 func (b *Barrier) awaitLease(c *engine.Call) engine.Verdict {
 	switch {
 	case b.sparesRefusal(c.Client) && (subscribes(c) || publishes(c) || b.runsOnData(c)):
@@ -109,8 +110,8 @@ func (b *Barrier) awaitLease(c *engine.Call) engine.Verdict {
 	return engine.Refuse(b.access.Refusal)
 }
 
-// sparesRefusal reports whether a client's commands wait although the primary refuses commands. That holds for covered
-// sessions, and for clients that connected during the grace.
+// sparesRefusal reports whether a client's commands wait although the primary refuses commands. That holds for
+// crash-protected (covered) sessions, and for clients that connected just after the refusals began (see [grace]).
 func (b *Barrier) sparesRefusal(cl *session.Client) bool {
 	return b.access.Refusal != nil && cl.Covered() || b.hasGrace(cl)
 }
@@ -126,8 +127,8 @@ func publishes(c *engine.Call) bool {
 	return (c.Cmd.Is("publish") || c.Cmd.Is("spublish")) && string(c.Argv[1]) != session.HelloChannel
 }
 
-// mark raises the offset that the client's reply must wait for to the last change of whatever c is about to read. It
-// also refuses c if the primary has no in-sync set, which awaitLease misses if the role changed inside a transaction.
+// mark makes the client's reply wait until the last change of whatever c is about to read is committed. It also refuses
+// c if the primary has no in-sync set; awaitLease misses that case if the role changed inside a transaction.
 func (b *Barrier) mark(c *engine.Call) engine.Verdict {
 	r := b.reach(c)
 	if r == reachNothing || c.Client.Replays || c.Queueing() {
@@ -157,8 +158,8 @@ func (b *Barrier) mark(c *engine.Call) engine.Verdict {
 	return engine.Proceed()
 }
 
-// allCommitted replaces mark for a read under the shared lock, whose reply cannot be held. It reports whether none of
-// keys has an uncommitted change.
+// allCommitted is the variant of [Barrier.mark] for a read under the shared lock, whose reply cannot be held back until
+// a commit. It reports whether none of keys has an uncommitted change.
 func (b *Barrier) allCommitted(_ *engine.Call, keys []engine.KeyName) bool {
 	if !b.access.HasSet {
 		return false
@@ -167,7 +168,8 @@ func (b *Barrier) allCommitted(_ *engine.Call, keys []engine.KeyName) bool {
 	return b.dirty.end <= b.committed || !slices.ContainsFunc(keys, uncommitted)
 }
 
-// noteEffect records the keys that an effect changes as dirty.
+// noteEffect marks the keys that a replicated command changes as dirty, so that replies that show them wait for the
+// commit.
 func (b *Barrier) noteEffect(e *observe.Effect) {
 	r := reachAll
 	if e.Cmd != nil && !e.Malformed {

@@ -15,9 +15,9 @@ type dirtyKeys struct {
 	// oldEnd is an upper bound on the offsets in old.
 	oldEnd int64
 
-	// changed holds the hashes of changed keys whose effects are not in the stream yet.
+	// changed holds the hashes of changed keys whose writes are not in the replication stream yet.
 	changed []uint64
-	// changedAll is true if an effect that is not in the stream yet concerns every key.
+	// changedAll is true if a write that is not in the replication stream yet concerns every key.
 	changedAll bool
 }
 
@@ -31,8 +31,8 @@ const (
 	dirtyKeysMax = 1 << 18
 )
 
-// mark returns the offset that must be committed before the key with this hash may be shown. For a clean key, that
-// offset is committed already.
+// mark returns the replication offset that all in-sync replicas must reach before the key with this hash may be shown
+// to a client. For a key without uncommitted changes, they have reached it already.
 func (d *dirtyKeys) mark(hash uint64) int64 {
 	if at := d.young.find(hash); at != 0 {
 		return max(at, d.floor)
@@ -40,7 +40,7 @@ func (d *dirtyKeys) mark(hash uint64) int64 {
 	return max(d.old.find(hash), d.floor)
 }
 
-// change notes a key whose effect is about to be added to the stream.
+// change records a key whose write is about to be added to the replication stream.
 func (d *dirtyKeys) change(hash uint64) {
 	if len(d.changed)+d.young.keys < dirtyKeysMax {
 		d.changed = append(d.changed, hash)
@@ -49,7 +49,8 @@ func (d *dirtyKeys) change(hash uint64) {
 	}
 }
 
-// streamed assigns the offset end to the changes noted so far, whose effects have just entered the stream.
+// streamed assigns the offset end to the changes recorded so far, whose writes have just entered the replication
+// stream.
 func (d *dirtyKeys) streamed(end int64) {
 	if d.changedAll {
 		d.end = end

@@ -11,25 +11,27 @@ import (
 
 // Special values of a mark, which is otherwise the offset that must be committed before a reply is sent.
 const (
-	markClean   = 1                 // The command is on data, but has read nothing uncommitted.
+	markClean   = 1                 // The command accesses data, but has read nothing uncommitted.
 	markPending = math.MaxInt64 - 1 // The effects are not in the stream yet, so Release fills in the offset.
 	markLost    = math.MaxInt64     // The reply can never be committed, as when the server was demoted during the command.
 )
 
-// holdsKept is the largest capacity of a client's list of holds that is kept for reuse.
+// holdsKept is the largest capacity at which a client's slice of withheld replies is kept for reuse.
 const holdsKept = 256
 
 // runningCommand is a client's command whose reply may have to be held.
 type runningCommand struct {
 	client *session.Client
-	// mark is the offset that the reply must wait for. It is at least markClean.
+	// mark is the replication offset that must be committed before the reply is sent. It is at least markClean, the
+	// special value that requires no wait.
 	mark int64
-	// pushed is true if the command has caused an event for its own client, which follows the reply.
+	// pushed is true if the command has caused a keyspace event or MONITOR line for its own client. That output follows
+	// the reply, and must be withheld too.
 	pushed bool
 }
 
-// commandOf returns the running command of a client, and adds it if necessary. The list is short: beside the current
-// command there is at most a suspended script, or the command under which the current one was resumed.
+// commandOf returns a client's entry in b.running, and adds it if necessary. That list is short: besides the current
+// command it has at most a suspended script, or the command under which the current one was resumed.
 func (b *Barrier) commandOf(cl *session.Client) *runningCommand {
 	for i := range b.running {
 		if b.running[i].client == cl {
@@ -41,7 +43,7 @@ func (b *Barrier) commandOf(cl *session.Client) *runningCommand {
 	return &b.running[len(b.running)-1]
 }
 
-// takeCommand removes the running command of a client, if it has one.
+// takeCommand removes and returns the client's entry in b.running, if it has one.
 func (b *Barrier) takeCommand(cl *session.Client) (running runningCommand, ok bool) {
 	last := len(b.running) - 1
 	for i, each := range b.running {
@@ -96,8 +98,9 @@ func (b *Barrier) holdReply(done *observe.Completion) {
 	}
 }
 
-// holdLate holds the reply to a blocked command until what it had read when it blocked is committed. An error shows no
-// data and is not held, except that of a MIGRATE, which may have deleted some of its keys.
+// holdLate withholds the reply to a blocked command until the data that the command had read when it blocked is
+// committed. An error reveals no data and is sent at once, except that of a MIGRATE, which may have deleted some of its
+// keys.
 func (b *Barrier) holdLate(done *observe.Completion) {
 	if done.Err != nil && done.Wait.Kind != session.BlockMigrate {
 		return
@@ -121,8 +124,8 @@ func (b *Barrier) holdPush(cl *session.Client) {
 	b.hold(cl, session.Hold{From: len(cl.W.Buf), To: session.OpenEnded, Mark: markPending})
 }
 
-// hold adds h to the client's holds. An open-ended hold covers all later output, so only a client's last hold can be
-// markPending.
+// hold adds h, a range of output to withhold until it is committed, to the client's list. An open-ended range includes
+// all later output, so only the last in the list can have an offset that is still unknown (markPending).
 func (b *Barrier) hold(cl *session.Client, h session.Hold) {
 	holds := cl.Held.Holds
 	if len(holds) == 0 {
@@ -148,7 +151,7 @@ func (b *Barrier) Commit(offset int64) {
 // a primary in strict mode.
 func (b *Barrier) Committed() int64 { return b.committed }
 
-// Release runs at the end of a batch, and releases the held replies whose marks are committed.
+// Release runs at the end of a batch, and releases each withheld reply once the offset that it waits for is committed.
 func (b *Barrier) Release() {
 	if b.releaseDue {
 		b.releaseCommitted()
@@ -179,8 +182,8 @@ func (b *Barrier) releaseCommitted() {
 	})
 }
 
-// GiveUp turns every uncommitted reply into an UNCOMMITTED error, except for covered sessions, which can wait for a
-// successor.
+// GiveUp turns every uncommitted reply into an UNCOMMITTED error. It spares sessions that survive a crash of the
+// primary (session.Client.Covered), since they can wait for the next primary.
 func (b *Barrier) GiveUp() {
 	b.releaseCommitted()
 	b.holding = slices.DeleteFunc(b.holding, func(cl *session.Client) bool {
@@ -202,7 +205,7 @@ func (b *Barrier) GiveUp() {
 func (b *Barrier) fail(cl *session.Client, h session.Hold) {
 	failed := cl.Held.Failed
 	if n := len(failed); n > 0 && failed[n-1].To == session.OpenEnded {
-		return // The connection already closes at an earlier failed hold.
+		return // The connection is already due to close at an earlier reply that failed to commit.
 	}
 	cl.Held.Failed = append(failed, h)
 	b.server.Stats.CountError(session.ErrUncommitted.Error())

@@ -9,12 +9,13 @@ import (
 	"valkey/server/engine/waiting"
 )
 
-// throttle slows the writers of a primary in strict mode to the pace of its in-sync replicas, so that the stream never
-// queues for long enough to cost the lease. While the window is full, writers wait in line and take turns.
+// throttle slows the writers of a primary in strict mode to the pace of its in-sync replicas, so that the replication
+// stream never queues for so long that the primary's lease lapses. While the uncommitted bytes are at their limit (the
+// [window]), writers wait in line and take turns.
 type throttle struct {
 	window window
 	line   *waiting.Line
-	// turn is the client whose command is being resumed from the line, and so must not wait again.
+	// turn is the client whose command is being resumed from the line of waiting writers, and so must not wait again.
 	turn *session.Client
 	// spareEnd is the stream offset up to which small writes may bypass the line, so that they do not wait behind many
 	// large ones. It advances only when the window has had room, so small writes cannot starve the line either.
@@ -24,7 +25,8 @@ type throttle struct {
 const (
 	// smallWriteBytes is the largest request that may bypass the line of waiting writers.
 	smallWriteBytes = 4 << 10
-	// spareShare limits small requests that bypass the line to 1/spareShare of the window's size.
+	// spareShare limits the small writes that bypass the line of waiting writers to 1/spareShare of the limit on
+	// uncommitted bytes (see [window]).
 	spareShare = 4
 )
 
@@ -38,7 +40,7 @@ func (b *Barrier) full() bool {
 	return waits && b.server.History.Offset() > b.throttle.window.limit
 }
 
-// propagated is called when effects have entered the stream, which now ends at offset.
+// propagated is called when writes have entered the replication stream, which now ends at offset.
 func (b *Barrier) propagated(offset int64) {
 	b.dirty.streamed(offset)
 	if b.full() || b.server.States.Any(b.throttled) {
@@ -62,8 +64,9 @@ func (b *Barrier) renewSpare() {
 	b.throttle.spareEnd = b.server.History.Offset() + b.throttle.window.bytes/spareShare
 }
 
-// awaitWindow makes a client wait in line if its command may add to the stream. A sentinel's hello message never waits,
-// because the order that drops a stalled replica may follow it on the same connection.
+// awaitWindow makes a client wait in line if its command may add to the replication stream. A sentinel's hello message
+// never waits, because the command that drops a stalled replica from the in-sync set may follow it on the same
+// connection.
 func (b *Barrier) awaitWindow(c *engine.Call) engine.Verdict {
 	t, cl := &b.throttle, c.Client
 	feedsStream := !c.Queueing() && c.Flags()&(command.Write|command.MayReplicate) != 0 && !engine.IsSentinelHello(c)
@@ -84,7 +87,8 @@ func requestBytes(c *engine.Call) int {
 	return n
 }
 
-// pace runs at the end of a batch. It updates the window, and resumes waiting writers while it has room.
+// pace runs at the end of a batch. It updates the window (the limit on uncommitted bytes in the replication stream),
+// and resumes waiting writers while the window has room.
 func (b *Barrier) pace(run waiting.Run) (nextMs clock.Instant, more bool) {
 	t := &b.throttle
 	t.window.update(b.server.Front.Monotonic(), b.dirty.end, b.committed)

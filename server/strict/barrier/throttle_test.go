@@ -23,8 +23,9 @@ func (s stalled) carry(committed, bytes int64) int64 {
 	return committed
 }
 
-// TestWritersKeepThePaceOfTheMembers checks that the uncommitted stream stays short enough for the lease, that the link
-// stays busy, and that every writer is served. A writer of small values must not wait for the others.
+// TestWritersKeepThePaceOfTheMembers checks that writers are throttled to the speed of the in-sync replicas: the
+// uncommitted stream stays short enough for the primary's lease to be renewed in time, the link stays busy, and every
+// writer is served. A writer of small values must not wait for the others.
 func TestWritersKeepThePaceOfTheMembers(t *testing.T) {
 	const bytesPerTick, ticks = 50_000, 300
 	for _, c := range []struct {

@@ -7,8 +7,9 @@ import (
 )
 
 const (
-	// windowHorizon is how long the uncommitted stream may take to reach the in-sync replicas. A probe queues behind that
-	// data, and renews the lease only if it is acknowledged within about three quarters of a lease.
+	// windowHorizon is how long the uncommitted stream may take to reach the in-sync replicas. The primary's request to
+	// renew its lease queues behind that data, and succeeds only if it is acknowledged within about three quarters of a
+	// lease.
 	windowHorizon = syncset.Lease / 5
 	// windowSamplePeriod is the interval between samples, and so the precision of windowHorizon.
 	windowSamplePeriod = windowHorizon / 4
@@ -20,11 +21,11 @@ const (
 // windowHorizon, plus windowBytesMin. Like TCP's congestion window, it doubles with each round trip until the slowest
 // replica is kept busy.
 type window struct {
-	// start is the offset at which the server began to lead.
+	// start is the replication offset at which the server began to serve as the primary.
 	start int64
 	// samples are ordered oldest first. The first is about windowHorizon old, once that much time has passed.
 	samples []windowSample
-	// bytes is the size of the window.
+	// bytes is how many bytes of the replication stream may be uncommitted.
 	bytes int64
 	// limit is the stream offset beyond which writes wait.
 	limit int64
@@ -33,7 +34,8 @@ type window struct {
 type windowSample struct {
 	// ns is the time of the sample, on the monotonic clock.
 	ns int64
-	// changed and committed are the end offset of the last change and the committed offset at that time.
+	// changed is the stream offset at the end of the last write, and committed is the committed offset, both at the time
+	// of the sample.
 	changed, committed int64
 }
 
@@ -53,8 +55,8 @@ func (w *window) update(nowNs, changed, committed int64) {
 	then := w.samples[0]
 	w.bytes = windowBytesMin + committed - then.committed
 	w.limit = committed + w.bytes
-	// Close the window if a change is still uncommitted after windowHorizon. Counting bytes misses short commands that
-	// take a replica long to execute.
+	// Make all writes wait if an earlier one is still uncommitted after windowHorizon. The byte limit alone misses short
+	// commands that take a replica long to execute.
 	if overdue := nowNs-then.ns >= int64(windowHorizon) && committed < then.changed; overdue {
 		w.limit = 0
 	}

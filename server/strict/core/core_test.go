@@ -25,7 +25,8 @@ func set(round, count uint64, runs ...string) syncset.Set {
 	return x
 }
 
-// leader returns process a, which has led the set of a, b and c since t0. The set's record ends at offset 100.
+// leader returns server "a", which has been the primary of the in-sync set {a, b, c} since t0. The record that
+// announces the set ends at stream offset 100.
 func leader(t *testing.T) (*Server, Data) {
 	t.Helper()
 	s, x := New(Identity{Run: "a"}, 1), set(5, 1, "a", "b", "c")

@@ -8,30 +8,33 @@ import (
 	"valkey/frontend/syncset"
 )
 
-// delaySamples is the number of probes over which a replica's delay is measured: four seconds' worth.
+// delaySamples is the number of probes (PINGs in the stream) over which a replica's delay is measured: four seconds'
+// worth.
 const delaySamples = 16
 
-// These are indexes into a replica's sorted delay samples. A replica becomes slow by its median, and recovers only when
-// nearly all samples are good again, so one near the limit does not flap. A stall of up to a lease does not raise the
-// upper quartile.
+// These are indexes into a replica's sorted delay samples. A replica counts as slow once its median is too high, and
+// recovers only when nearly all samples are good again, so a replica near the limit does not flap. The upper quartile
+// is its reported delay, since a single stall no longer than a lease does not raise that.
 const (
 	median        = delaySamples/2 - 1
 	upperQuartile = delaySamples*3/4 - 1
 	nearlyAll     = delaySamples - 3
 )
 
-// gauge measures how long one replica takes to acknowledge probes. It is kept across in-sync sets, and replicas outside
-// the set have one too, so that a slow replica rejoins only after it has recovered. Safety does not depend on it.
+// gauge measures how long one replica takes to acknowledge probes (PINGs in the stream). It is kept across in-sync
+// sets, and replicas outside the set have one too, so that a slow replica rejoins only after it has recovered. Safety
+// does not depend on it.
 type gauge struct {
 	run string
-	// timed is the probe being timed. Only one is timed at a time.
+	// timed is the probe (a PING in the stream) whose acknowledgement is being timed. Only one is timed at a time.
 	timed probe
-	// awaited is true while timed is not yet acknowledged.
+	// awaited is true until the replica acknowledges the probe (a PING in the stream) that is being timed.
 	awaited bool
-	// delay is how long the last timed probe took, or how long the awaited one has taken so far if that is longer.
+	// delay is how long the replica took to acknowledge the last timed probe (a PING in the stream), or how long the
+	// outstanding one has taken so far if that is longer.
 	delay time.Duration
 
-	// samples is a ring buffer of recent delays, one for each probe sent.
+	// samples is a ring buffer of recent delays, one for each probe (a PING in the stream) sent.
 	samples [delaySamples]time.Duration
 	count   int
 	slow    bool
@@ -55,7 +58,8 @@ func (list gauges) find(run string) *gauge {
 	return nil
 }
 
-// ensure returns the gauge for a run id, and adds one if necessary. A full list evicts the gauge with the oldest probe.
+// ensure returns the delay gauge of the replica with the given run id, and adds one if necessary. A full list first
+// evicts the gauge whose timed probe (PING) is the oldest.
 func (list *gauges) ensure(run string) *gauge {
 	if g := list.find(run); g != nil {
 		return g
@@ -92,8 +96,8 @@ func (s *Server) Measure(run string, offset int64, now time.Duration) {
 	}
 }
 
-// sample runs when a probe is sent. It adds a delay sample for every replica, and decides which are slow. A replica
-// that has not acknowledged counts with the time that it has taken so far.
+// sample runs when a probe (a PING in the stream) is sent. It adds a delay sample for every replica, and decides which
+// are slow. For a replica that has not acknowledged the timed probe, the sample is the time that it has taken so far.
 func (s *Server) sample(next probe) {
 	for _, r := range s.term.replicas {
 		if !r.hungUp {
@@ -112,7 +116,9 @@ func (s *Server) sample(next probe) {
 	fastest, measured := s.fastestMember()
 	for _, g := range s.gauges {
 		rank, limit := median, syncset.SlowAbove(fastest)
-		if g.slow { // Recovery needs a stricter limit, so that a slow moment of the fastest member does not pass for it.
+		// Recovery has a stricter limit, so that a slow moment of the fastest replica is not mistaken for this one's
+		// recovery.
+		if g.slow {
 			rank, limit = nearlyAll, syncset.SlowAbove(fastest/2)
 		}
 		g.slow = measured && g.ranked(rank) > limit

@@ -11,8 +11,8 @@ import (
 // hung is the delay of a replica that acknowledges nothing.
 const hung = time.Duration(-1)
 
-// measured returns a function that sends some probes, lets b and c acknowledge each after the given delays, and returns
-// the report.
+// measured returns a function that sends some probes, lets the replicas b and c acknowledge each after the given
+// delays, and returns the server's report.
 func measured(s *Server, d Data) func(probes int, b, c time.Duration) syncset.Report {
 	now, end := t0, d.Offset
 	s.Probed(end, now)

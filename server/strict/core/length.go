@@ -6,11 +6,12 @@ import (
 	"valkey/frontend/syncset"
 )
 
-// A successor waits until the lease that it has granted is over, so the lease should be no longer than the sentinels
-// take to find a primary down. This file chooses the length that a primary asks for. Safety does not depend on it,
-// since every grant states its own length.
+// A replica that is promoted must first wait out the lease that it has granted to the old primary, so the lease should
+// be no longer than the sentinels take to find a primary down. This file chooses the length that a primary asks for.
+// Safety does not depend on it, since every grant states its own length.
 
-// hintLasts is how long a hint stays valid. It spans several of a sentinel's periodic orders.
+// hintLasts is how long the lease length that a sentinel suggests stays valid. It spans several of the periodic
+// messages that repeat the suggestion.
 const hintLasts = 2 * syncset.Lease
 
 // hint is the shortest lease length that a sentinel has recently suggested, and when that suggestion expires.
@@ -19,7 +20,7 @@ type hint struct {
 	until  time.Duration
 }
 
-// Hinted records the lease length that a sentinel's order suggests. A length of 0 means no suggestion.
+// Hinted records the lease length that a sentinel has suggested to this server. A length of 0 means no suggestion.
 func (s *Server) Hinted(length, now time.Duration) {
 	if length > 0 && length <= s.Hint(now) {
 		s.hint = hint{max(length, syncset.LeaseMin), now + hintLasts}
@@ -35,25 +36,25 @@ func (s *Server) Hint(now time.Duration) time.Duration {
 }
 
 const (
-	// beatsPerLease is how many beats are sent during one lease length.
+	// beatsPerLease is how many heartbeats are sent during one lease length.
 	beatsPerLease = 4
 	// forgetting sets how fast a lengthened lease shrinks again: by 1/forgetting of the time that passes.
 	forgetting = 5
 )
 
-// BeatPeriod returns the interval between beats that ask for a lease of the given length.
+// BeatPeriod returns the interval between heartbeats that ask for a lease of the given length.
 func BeatPeriod(length time.Duration) time.Duration { return length / beatsPerLease }
 
 // Pace lengthens the lease for one replica whose answers come late, because it is far away or either end is busy.
 type Pace struct {
-	// lastSent is when the last answered beat was sent, or 0 before the first.
+	// lastSent is when the last heartbeat that the replica answered was sent, or 0 before the first.
 	lastSent time.Duration
-	// needed is a lease length that would have covered the recent answers with a margin.
+	// needed is a lease length that, with a margin, would not have run out while waiting for the replica's recent answers.
 	needed time.Duration
 }
 
-// Answered records that the beat sent at time sent was answered at time now. To avoid a lapse, the previous beat's
-// lease had to last until now.
+// Answered records that the replica answered, at time now, the heartbeat that was sent at time sent. To avoid a lapse,
+// the lease from the previous heartbeat had to last until now.
 func (p *Pace) Answered(sent, now time.Duration) {
 	previous := p.lastSent
 	if previous == 0 {
@@ -63,14 +64,16 @@ func (p *Pace) Answered(sent, now time.Duration) {
 	p.lastSent = sent
 }
 
-// Length returns the lease length for the next beat to ask for, in whole milliseconds. It is at least hint.
+// Length returns the lease length for the next heartbeat to ask for, in whole milliseconds. It is at least hint, the
+// length that the sentinels suggest.
 func (p *Pace) Length(hint time.Duration) time.Duration {
 	return max(hint, p.needed).Truncate(time.Millisecond)
 }
 
-// AckLease returns the lease length that a replica's acknowledgement grants. The last beat asked for the length asked,
-// and arrived at askedAt (0 if none has). The lease is short only while recent beats ask for that: an older primary
-// takes every grant for a full one, and probes alone are too rare to renew a short one.
+// AckLease returns the lease length that a replica's acknowledgement grants. asked is the length requested by the
+// primary's last heartbeat, which arrived at askedAt (0 if none has). Without a recent heartbeat the full length is
+// granted: a primary of an older release assumes that every grant is full, and a primary's other probes are too rare to
+// renew a short lease.
 func AckLease(asked, askedAt, now time.Duration) time.Duration {
 	if askedAt == 0 || now-askedAt > syncset.Lease {
 		return syncset.Lease
@@ -85,10 +88,10 @@ type ack struct {
 	lease  time.Duration
 }
 
-// Acknowledge grants a lease for a replica's acknowledgement of d, and returns the length that the acknowledgement must
-// state. If d has not advanced, the acknowledgement covers no new probe and cannot extend the primary's lease, so it
-// repeats the last length and binds this server no further. A replica therefore need not wait for a restarted primary,
-// which sends nothing.
+// Acknowledge grants the primary a lease as this replica acknowledges its position d, and returns the length that the
+// acknowledgement must state. If d has not advanced, the acknowledgement answers no new probe and cannot extend the
+// primary's lease, so it repeats the last length and makes no new promise. A replica therefore need not wait out a
+// lease for a restarted primary, which sends nothing.
 func (s *Server) Acknowledge(d Data, lease, now time.Duration) time.Duration {
 	if last := s.acked; last.lease != 0 && last.set == d.Last.Number && last.offset == d.Offset {
 		return last.lease

@@ -80,14 +80,14 @@ func TestShortestRecentHintCounts(t *testing.T) {
 	want(t, "of the remaining sentinel", s.Hint(t0+hintLasts), lease/2)
 }
 
-// beater sends beats in virtual time.
+// beater sends heartbeats in virtual time.
 type beater struct {
 	Pace
 	now, until time.Duration
 }
 
-// beat sends count beats that are each answered after roundTrip, and returns how many answers came after the lease had
-// lapsed.
+// beat sends count heartbeats that are each answered after roundTrip, and returns how many answers came after the lease
+// had lapsed.
 func (b *beater) beat(count int, roundTrip time.Duration) (lapses int) {
 	for range count {
 		sent, length := b.now, b.Length(short)

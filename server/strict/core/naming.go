@@ -10,9 +10,9 @@ import (
 // timeout of common client libraries.
 const Linger = 5 * syncset.Lease
 
-// Naming tracks whether sentinels may be naming this replica as the primary to clients. Most client libraries never
-// check the role, so to the server their clients look like ones that want a replica. A replica therefore refuses reads
-// from both kinds while it may be named, and from neither afterwards.
+// Naming tracks whether sentinels may still be telling clients that this replica is the primary. Most client libraries
+// never check the role, so the server cannot tell such misled clients from those that want a replica. It therefore
+// refuses reads from all of them while it may be named as the primary, and from none afterwards.
 type Naming struct {
 	until time.Duration
 	// presumed is true if until is only a precaution after startup, since no sentinel has reported yet.
@@ -23,19 +23,19 @@ type Naming struct {
 // primary.
 func (n *Naming) Start(now time.Duration) { n.until, n.presumed = now+Linger, true }
 
-// Loading extends the startup precaution while the server loads its data, since no sentinel can reach it with an order
-// yet.
+// Loading extends the period after [Naming.Start], in which the server presumes that it is named as the primary, while
+// it loads its data. No sentinel can tell it otherwise during the load.
 func (n *Naming) Loading(now time.Duration) {
 	if n.presumed && n.Current(now) {
 		n.Start(now)
 	}
 }
 
-// Named notes that a sentinel names this server as the primary, or that it has been one until now.
+// Named notes that a sentinel names this server as the primary, or that the server was the primary until now.
 func (n *Naming) Named(now time.Duration) { n.until, n.presumed = now+Linger, false }
 
-// Unnamed records that a sentinel knows of no sentinel that names this server as the primary. Another may know better,
-// so this ends only the startup precaution.
+// Unnamed records a sentinel's report that, as far as it knows, no sentinel names this server as the primary. Another
+// sentinel may know better, so this only ends the precaution that [Naming.Start] took.
 func (n *Naming) Unnamed() {
 	if n.presumed {
 		*n = Naming{}

@@ -26,7 +26,7 @@ type Data struct {
 	// Damaged is true if the data has failed a check. Last is then zero.
 	Damaged bool
 
-	// Noted is the position of the last write according to the damaged file, or zero if it does not say.
+	// Noted is the position of the last write as recorded in the damaged data file, or zero if the file does not say.
 	Noted syncset.Position
 }
 
@@ -83,15 +83,17 @@ type Server struct {
 	min       int
 	following bool
 	pledge    syncset.Number
-	// bound is when the last of the leases that this server has granted ends. It must not lead before then.
+	// bound is when the last lease that this server has granted to a primary ends. The server must not serve as the
+	// primary before then.
 	bound time.Duration
 	// acked is the last acknowledgement that granted a lease.
 	acked ack
-	// next is a set that the server has taken and will lead once bound has passed, or nil.
+	// next is an in-sync set that the server has accepted and will lead once the time in bound has passed, or nil.
 	next *syncset.Set
-	// term is the state of the set that the server leads, or nil.
+	// term is the server's state as the primary of an in-sync set, or nil while it leads none.
 	term *term
-	// lapsed is when the server noticed that it had no lease, or never. Patience counts from there.
+	// lapsed is when the server noticed that it had no lease, or the constant never. Commands wait for a lease until
+	// [Patience] after that time, and then fail.
 	lapsed  time.Duration
 	gauges  gauges
 	hint    hint
@@ -99,7 +101,7 @@ type Server struct {
 
 	// yielded is the position of a last write that the sentinels have told this server to give up.
 	yielded syncset.Position
-	// stopped is true while the data id comes from the Mark of an orderly stop.
+	// stopped is true while the data id (Identity.Data) is the one restored from the [Mark] file of a clean shutdown.
 	stopped bool
 }
 
@@ -111,15 +113,15 @@ func New(id Identity, minReplicas int) *Server {
 // Identity returns the ids by which in-sync sets name this process.
 func (s *Server) Identity() Identity { return s.id }
 
-// Rename gives the process another identity, because it has found its data id in its files or has lost data. Sets that
-// name the old identity no longer apply to it, so it stops leading.
+// Rename gives the process another identity, because it has found its data id in its files or has lost data. In-sync
+// sets that name the old identity no longer apply to it, so it stops leading.
 func (s *Server) Rename(id Identity) {
 	s.id, s.stopped = id, false
 	s.resign()
 }
 
-// SetMin changes min-sync-replicas. With 0 the server stops leading, but its pledge and the leases that it has granted
-// still bind it.
+// SetMin changes min-sync-replicas. With 0 the server stops leading its in-sync set. It still honors the leases that it
+// has granted, and its pledge to accept no in-sync set from an earlier sentinel group.
 func (s *Server) SetMin(n int) {
 	s.min = n
 	if n == 0 {
@@ -127,8 +129,8 @@ func (s *Server) SetMin(n int) {
 	}
 }
 
-// Follow makes the server a replica, which ends the set that it leads. Replies that are still held have an unknown
-// outcome.
+// Follow makes the server a replica, which ends any in-sync set that it leads. Writes whose replies are still withheld
+// have an unknown outcome.
 func (s *Server) Follow() {
 	s.following = true
 	s.resign()
@@ -143,7 +145,8 @@ func (s *Server) resign() {
 	s.gauges = nil
 }
 
-// State returns whether the server is a replica, or a primary that leads, waits to lead, or has no set.
+// State returns whether the server is a replica, or a primary that leads an in-sync set, waits to lead one, or has
+// none.
 func (s *Server) State() syncset.State {
 	switch {
 	case s.following:
@@ -157,8 +160,9 @@ func (s *Server) State() syncset.State {
 	}
 }
 
-// Pledge promises to lead no set of a claim below the given one. It ignores a claim that is not above every number that
-// the server knows. It drops a lower set that the server waits to lead, but not one that it already leads.
+// Pledge promises to lead no in-sync set that was issued under an earlier claim (a sentinel group's numbered right to
+// issue sets) than the given one. It ignores a claim that is not above every number that the server knows. It drops a
+// lower set that the server waits to lead, but not one that it already leads.
 func (s *Server) Pledge(claim syncset.Number, d Data) {
 	if !claim.Above(s.pledge) || !claim.Above(d.Last.Number) {
 		return
@@ -169,8 +173,9 @@ func (s *Server) Pledge(claim syncset.Number, d Data) {
 	}
 }
 
-// Take accepts x as the next set to lead, if x names this process as its primary and is newer than every set and pledge
-// that the server knows. On true, the caller stops following at once, and asks [Server.Due] when to write the record.
+// Take accepts x as the next in-sync set to lead, if x names this process as its primary and is newer than every set
+// that the server knows and than its [Server.Pledge]. On true, the caller stops replicating at once, and asks
+// [Server.Due] when to write x into the replication stream.
 func (s *Server) Take(x syncset.Set, d Data) bool {
 	ours := s.min > 0 && x.Primary().Run == s.id.Run
 	newest := x.Number.Above(d.Last.Number) && (s.next == nil || x.Number.Above(s.next.Number))
@@ -190,15 +195,16 @@ func (s *Server) Take(x syncset.Set, d Data) bool {
 // nothing.
 func (s *Server) Grant(until time.Duration) { s.bound = max(s.bound, until) }
 
-// Release records the old primary's word that it has stopped leading the set numbered ended. If that is the last set in
-// this server's data, no lease is left to wait for.
+// Release records the old primary's statement that it has stopped leading the in-sync set numbered ended. If that is
+// the last set in this server's data, this server need not wait for the lease that it granted to expire.
 func (s *Server) Release(ended syncset.Number, d Data) {
 	if ended == d.Last.Number {
 		s.bound = never
 	}
 }
 
-// Due returns the set that was taken, and how long to wait before leading it. ok is false if there is none.
+// Due returns the in-sync set that [Server.Take] has accepted, and how long to wait before leading it. ok is false if
+// there is none.
 func (s *Server) Due(now time.Duration) (x syncset.Set, wait time.Duration, ok bool) {
 	if s.next == nil {
 		return syncset.Set{}, 0, false
@@ -206,8 +212,9 @@ func (s *Server) Due(now time.Duration) (x syncset.Set, wait time.Duration, ok b
 	return *s.next, max(s.bound-now, 0), true
 }
 
-// Lead begins the set that [Server.Due] has returned. The caller has appended its record, which ends at recordEnd, and
-// sends it no earlier than now. Held replies stay held until the new set's members have their writes.
+// Lead makes the server the primary of the in-sync set that [Server.Due] has returned. The caller has appended that set
+// to the replication stream, ending at offset recordEnd, and sends it no earlier than now. Withheld replies keep
+// waiting until the new set's members have their writes.
 func (s *Server) Lead(recordEnd int64, now time.Duration) {
 	s.term, s.next = s.newTerm(*s.next, recordEnd, now), nil
 }
@@ -217,7 +224,8 @@ func (s *Server) Lead(recordEnd int64, now time.Duration) {
 func (s *Server) Welcomes(offered, own Data) bool {
 	switch {
 	case s.min > 0 && own.Damaged:
-		// Damaged data may be all that is left, so wait for a primary that the sentinels have chosen.
+		// This server's damaged data may be the only copy left, so accept a full sync only from a primary that the sentinels
+		// have chosen.
 		return offered.Promised() && !offered.Position().Older(own.Noted)
 	case s.min == 0 || !own.Promised() || s.hasYielded(own):
 		return true
@@ -230,12 +238,13 @@ func (s *Server) Welcomes(offered, own Data) bool {
 	}
 }
 
-// staysListed exceeds the one-second interval at which sentinels ask a primary for its replicas.
+// staysListed is how long a replica keeps its link open after refusing a full sync. It exceeds the one-second interval
+// at which sentinels ask a primary for its replicas, so that they discover this one.
 const staysListed = 3 * time.Second / 2
 
 // StaysListed returns how long a replica keeps its link open after it has refused a full sync, so that it appears in
-// the primary's INFO. If the primary has another history, or has never had a set, its sentinels may have no other way
-// to learn of this replica.
+// the primary's INFO. If the primary has another history, or has never had an in-sync set, its sentinels may have no
+// other way to learn of this replica.
 func (s *Server) StaysListed(offered, own Data) time.Duration {
 	mayBeUnknown := offered.Promised() || offered.Last.Number.IsZero()
 	if mayBeUnknown && s.Diverges(offered, own) {
@@ -244,14 +253,15 @@ func (s *Server) StaysListed(offered, own Data) time.Duration {
 	return 0
 }
 
-// Diverges reports whether the offered data belongs to a claim whose history does not include this server's last write.
+// Diverges reports whether the data offered in a full sync descends from a history that does not include this server's
+// last write.
 func (s *Server) Diverges(offered, own Data) bool {
 	return s.min > 0 && !offered.Ancestry.Includes(offered.Last.Number, s.stake(own))
 }
 
-// stake returns the position of the server's last write under a set, which it may be the only one to have, or zero for
-// none. With min-sync-replicas 0 the server refuses no full sync because of it, but the sentinels still promote no
-// server that lacks it.
+// stake returns the position of the server's last write made under an in-sync set, or zero for none. This server may
+// hold the only copy of that write. With min-sync-replicas 0 it refuses no full sync to protect the write, but the
+// sentinels still promote no server that lacks it.
 func (s *Server) stake(d Data) syncset.Position {
 	if !d.Promised() || d.Empty || s.hasYielded(d) {
 		return syncset.Position{}
@@ -265,8 +275,8 @@ func (s *Server) hasYielded(d Data) bool {
 	return !s.yielded.Set.IsZero() && s.yielded == d.Ancestry.Position(d.Last.Number, d.written())
 }
 
-// Obey carries out a sentinel's order. taken means that the server has accepted a set, and the caller must proceed as
-// [Server.Take] says. The caller answers the order with [Server.Report].
+// Obey carries out a sentinel's order. taken means that the server has accepted an in-sync set to lead, and the caller
+// must proceed as [Server.Take] says. The caller answers the order with [Server.Report].
 func (s *Server) Obey(o syncset.Order, d Data) (taken bool) {
 	if o.Verb == syncset.Claim {
 		s.Pledge(o.Claim, d)
@@ -280,8 +290,8 @@ func (s *Server) Obey(o syncset.Order, d Data) (taken bool) {
 	return o.Verb == syncset.Lead && s.Take(o.Set, d)
 }
 
-// Detaches reports whether o makes this replica disconnect from its primary for [syncset.DetachFor]. That is as safe as
-// a broken link. A replica that has the record of a later set ignores the order as outdated.
+// Detaches reports whether the order o makes this replica disconnect from its primary for [syncset.DetachFor]. That is
+// as safe as a broken link. A replica whose data already holds a later in-sync set ignores the order as outdated.
 func (s *Server) Detaches(o syncset.Order, d Data) bool {
 	return o.Verb == syncset.Detach && s.min > 0 && s.following && !d.Last.Number.Above(o.Last)
 }

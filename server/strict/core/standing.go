@@ -2,15 +2,17 @@ package core
 
 import "valkey/frontend/syncset"
 
-// Standing is what the shard of a strict cluster needs to know of strict mode.
+// Standing is the server's role and state in strict mode, as far as a shard of a strict cluster needs to know them.
 type Standing struct {
 	// Tenure numbers this process's periods as the primary: it grows each time the process takes an in-sync set while it
 	// has none. It is 0 while the process has no set.
 	Tenure uint64
-	// Inherited is true if the process was a member of the previous set, under the same claim. Its data then has every
-	// write that was ever acknowledged. After a restart or a new claim, the data may come from an older disk.
+	// Inherited is true if the process was a member of the previous in-sync set, and the sentinels issued both sets under
+	// the same claim (their right to issue sets). Its data then has every write that was ever acknowledged. After a
+	// restart or a new claim, the data may come from an older disk.
 	Inherited bool
-	// Set is the in-sync set that the server leads. It is zero while the server waits for leases to end.
+	// Set is the number of the in-sync set in which the server is the primary. It is zero while the server waits for an
+	// earlier primary's lease to end.
 	Set    syncset.Number
 	Serves bool
 }
@@ -21,7 +23,8 @@ type tenures struct {
 	inherited bool
 }
 
-// beginTenure is called when a server without an in-sync set is about to take x.
+// beginTenure starts a new period as the primary. It is called when a server that leads no in-sync set is about to lead
+// x.
 func (s *Server) beginTenure(x syncset.Set, d Data) {
 	s.tenures.count++
 	s.tenures.inherited = d.Last.Index(s.id.Run) >= 0 && d.Last.Number.Claim() == x.Number.Claim()

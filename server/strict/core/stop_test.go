@@ -6,7 +6,7 @@ import (
 	"valkey/frontend/syncset"
 )
 
-// goldenMark is the text of a Mark as files store it, so it must never change.
+// goldenMark is the text of a [Mark], the record of an orderly stop, as files store it. It must never change.
 const goldenMark = "d 5.1.2@90"
 
 func TestMarkKeepsTheDataIDOnlyWithEveryWrite(t *testing.T) {
