@@ -32,9 +32,9 @@ type Ahead struct {
 	hash uint64
 }
 
-// PrefetchElement begins to prefetch element in the value at key; Ahead.Fetch completes that some time later. before is
-// the previous prefetch or nil, and saves the key lookup when consecutive commands use the same key. ok reports whether
-// the key exists and its kind is a Fetcher.
+// PrefetchElement begins to load element, of the value at key, into the CPU cache; a later Ahead.Fetch completes that.
+// The before argument is the previous prefetch or nil; it saves the key lookup when consecutive commands use the same
+// key. ok reports whether the key exists and its kind is a Fetcher.
 func (db *DB) PrefetchElement(key []byte, hash uint64, element []byte, before *Ahead) (a Ahead, ok bool) {
 	if before != nil && before.db == db && before.key == hash {
 		a = *before

@@ -4,7 +4,7 @@ import "slices"
 
 // Aside is a second set of databases in the store's memory, numbered like the live ones. It holds either a data set
 // that is being loaded while the old one still serves, or the old one, kept in case the load fails. Its keys are not
-// evicted or actively expired, and new cuts do not include them.
+// evicted or actively expired, and new snapshots do not include them.
 type Aside struct {
 	s   *Store
 	dbs []*DB
@@ -17,7 +17,7 @@ func (s *Store) Aside() *Aside {
 	return a
 }
 
-// DB returns database i of the set.
+// DB returns database i of a.
 func (a *Aside) DB(i int) *DB {
 	if a.dbs[i] == nil {
 		a.dbs[i] = a.s.newDB(i)
@@ -25,7 +25,7 @@ func (a *Aside) DB(i int) *DB {
 	return a.dbs[i]
 }
 
-// Bytes returns how many bytes of the store's memory the set's databases use.
+// Bytes returns how many bytes of the store's memory a's databases use.
 func (a *Aside) Bytes() (n int) {
 	for _, db := range a.dbs {
 		if db != nil {
@@ -35,8 +35,8 @@ func (a *Aside) Bytes() (n int) {
 	return n
 }
 
-// Swap exchanges the contents of the set's databases with those of the live ones. A running cut continues with the data
-// set that it began on.
+// Swap exchanges the contents of a's databases with those of the live ones. A running snapshot ([Cut]) continues with
+// the data set that it began on.
 func (a *Aside) Swap() {
 	a.s.wrote()
 	for i := range a.dbs {
@@ -49,7 +49,7 @@ func (a *Aside) Swap() {
 	}
 }
 
-// Drop discards the set and its data; with lazy, Reclaim frees the memory later. The set must not be used afterwards.
+// Drop discards a and its data; with lazy, Reclaim frees the memory later. a must not be used afterwards.
 func (a *Aside) Drop(lazy bool) {
 	for _, db := range a.dbs {
 		if db != nil {

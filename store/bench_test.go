@@ -12,7 +12,7 @@ const (
 	benchGroup = 32 // commands prefetched together, as in a batch of the engine
 	benchKey   = 16
 	benchText  = 64
-	walkStep   = 1000 // entries per Step of a cut
+	walkStep   = 1000 // entries per Step of a snapshot (Cut)
 )
 
 // keyOf formats key number n into the buffer key.
@@ -108,7 +108,8 @@ func (x *bench) setDelete(b *testing.B) {
 	}
 }
 
-// walk benchmarks a cut of all keys whose save callback copies key and value into a buffer, as a snapshot does.
+// walk benchmarks a point-in-time walk over all keys (Store.Cut). Its callback copies key and value into a buffer, as a
+// snapshot does.
 func (x *bench) walk(b *testing.B) {
 	buf := make([]byte, 0, 1<<20)
 	var scratch [20]byte
@@ -133,7 +134,7 @@ func (x *bench) walk(b *testing.B) {
 	b.ReportMetric(float64(worst.Microseconds()), "worst-step-µs")
 }
 
-// setCut runs the set benchmark while a cut is halfway through its walk.
+// setCut runs the SET benchmark while a snapshot (Cut) is halfway through the keys.
 func (x *bench) setCut(b *testing.B) {
 	c, err := x.s.Cut(func(int, Entry) {})
 	if err != nil {

@@ -9,7 +9,8 @@ import (
 	"valkey/store/mem"
 )
 
-// tables yields the tables of all databases: the live ones, Scratch, and those of each Aside.
+// tables yields the tables of all databases: the live ones, the hidden [Store.Scratch], and those of each second data
+// set ([Aside]).
 func (s *Store) tables(yield func(*table) bool) {
 	for db := range s.Each {
 		if !yield(db.table) {
@@ -82,8 +83,8 @@ func (s *Store) Check() error {
 	return s.checkCuts(left)
 }
 
-// check verifies t and returns the bytes that its entries use. For each cut, it adds to left how many of those entries
-// the cut has yet to save.
+// check verifies t and returns the bytes that its entries use. For each running snapshot ([Cut]), it adds to left how
+// many of those entries the snapshot has yet to save.
 func (s *Store) check(t *table, left *[CutsMax]int) (dataset int, err error) {
 	if err := t.keys.Check(); err != nil {
 		return 0, fmt.Errorf("store: keys: %w", err)
@@ -145,7 +146,7 @@ func contents(ix *index.Partitioned) map[mem.Ref]bool {
 	return all
 }
 
-// everything yields all references in ix, including those in hidden slots.
+// everything yields all references in ix, including those in the hash slots that [index.Partitioned.Hide] excludes.
 func everything(ix *index.Partitioned) iter.Seq[mem.Ref] {
 	return func(yield func(mem.Ref) bool) {
 		var refs []mem.Ref
@@ -160,8 +161,9 @@ func everything(ix *index.Partitioned) iter.Seq[mem.Ref] {
 	}
 }
 
-// checkMarks verifies that e has only marks of cuts whose walk has yet to reach it, and counts e in left for each cut
-// that has yet to save it. A flushed table may keep the marks of aborted cuts, since no later cut includes it.
+// checkMarks verifies e's marks, the header bits that tell a running snapshot ([Cut]) to skip e: only snapshots that
+// have yet to reach e may have one. It counts e in left for each snapshot that has yet to save it. A flushed table may
+// keep the marks of aborted snapshots, since no later one includes that table.
 func (s *Store) checkMarks(t *table, e Entry, left *[CutsMax]int) error {
 	h := e.header()
 	if stray := uint8(h&marksMask>>markShift) &^ s.marks; stray != 0 && !t.detached {
@@ -180,7 +182,8 @@ func (s *Store) checkMarks(t *table, e Entry, left *[CutsMax]int) error {
 	return nil
 }
 
-// checkCuts verifies each cut's bookkeeping: the keys saved plus the keys left must equal the keys at its start.
+// checkCuts verifies the bookkeeping of each running snapshot ([Cut]): the keys saved plus the keys left must equal the
+// keys at its start.
 func (s *Store) checkCuts(left [CutsMax]int) error {
 	for slot, c := range s.cuts {
 		if (c != nil) != (s.marks>>slot&1 == 1) {

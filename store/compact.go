@@ -30,7 +30,8 @@ type Moves struct {
 	KeysMoved, KeysStayed uint64
 }
 
-// compaction is the position of Compact in its round through all keys, and the state that paces it by writes.
+// compaction holds the position of Compact in its pass over all keys, and the counters that keep compaction
+// proportional to writes.
 type compaction struct {
 	db     int
 	stage  stage
@@ -43,15 +44,17 @@ type compaction struct {
 	// atReset holds the arena's counts at the last ResetMoves.
 	atReset Moves
 
-	// paidFor is the part of the arena's SlabBytesMade for which no more compaction is owed.
+	// paidFor is the part of the arena's SlabBytesMade for which writes need do no more compaction work.
 	paidFor int
-	// holesFloor is the bytes of holes that a whole round could not close; they do not trigger compaction again.
+	// holesFloor is the free bytes in slabs that a whole compaction pass could not reclaim; they do not trigger compaction
+	// again.
 	holesFloor int
-	// roundMoves is the arena's count of moves at the start of the current round.
+	// roundMoves is how many allocations the arena had moved when the current pass over all keys began.
 	roundMoves uint64
 }
 
-// stage says which of a database's three indexes the round is compacting. Entries are moved in stageKeys.
+// stage says which of a database's three indexes the compaction pass is working on. The entries themselves are moved in
+// stageKeys.
 type stage uint8
 
 const (
@@ -69,7 +72,8 @@ type begun struct {
 	at  uint64
 }
 
-// owesCompaction reports whether writes have created slabs that payCompaction has not accounted for yet.
+// owesCompaction reports whether writes have created slabs for which payCompaction has not yet done the proportional
+// compaction work.
 func (s *Store) owesCompaction() bool { return s.compacting.paidFor != s.arena.SlabBytesMade() }
 
 // payCompaction compacts in proportion to the slabs that writes have created, provided that other slabs have many
@@ -89,10 +93,10 @@ func (s *Store) payCompaction() {
 	s.Compact(payment / bytesPerElement)
 }
 
-// Compact advances a round through all keys by about n elements. It moves allocations out of slabs that can be emptied,
-// so that their pages can serve other sizes or return to the system. It reports whether the round has more to do; if no
-// round is under way, it starts one. Pinned values never move. Cuts are unaffected: they track keys by hash, and their
-// marks move with the entries.
+// Compact advances a pass over all keys by about n elements. It moves allocations out of slabs that can be emptied, so
+// that their pages can serve other sizes or return to the system. It reports whether the pass has more to do; if none
+// is under way, it starts one. Pinned values never move. Running snapshots are unaffected: they track keys by hash, and
+// their per-entry flags move with the entries.
 func (s *Store) Compact(n int) (more bool) {
 	c := &s.compacting
 	for ; n > 0; n-- {
@@ -122,7 +126,8 @@ func (s *Store) Compact(n int) (more bool) {
 	return true
 }
 
-// endRound prepares the next round. If this round moved nothing, the remaining holes become holesFloor.
+// endRound prepares the next compaction pass. If this pass moved nothing, the free space left in slabs becomes
+// holesFloor, so that it does not trigger another.
 func (s *Store) endRound() {
 	c := &s.compacting
 	s.arena.FreeEmpty()

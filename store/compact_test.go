@@ -7,8 +7,9 @@ import (
 	"testing"
 )
 
-// TestPassesKeepPace changes the size of every entry, in random order. The old size must not stay resident beside the
-// new one. Entries of 64 bytes share their slabs with the overflow buckets of the indexes.
+// TestPassesKeepPace changes the size of every entry, in random order. Compaction must keep up, so that the slabs of
+// the old size do not stay resident beside those of the new. Entries of 64 bytes share their slabs with the overflow
+// buckets of the indexes.
 func TestPassesKeepPace(t *testing.T) {
 	const keys = 300_000
 	passes := map[string]func(db *DB, e Entry, hash uint64){

@@ -14,7 +14,7 @@ import (
 // entries that are unchanged. A write to an entry that the walk has not reached emits the old value first and marks the
 // entry, so that the walk skips it. DESIGN.md gives the reasons.
 
-// CutsMax is how many cuts can run at once: each has a bit in the header of an entry.
+// CutsMax is how many snapshots (cuts) can run at once: each needs its own bit in the header of every entry.
 const CutsMax = 5
 
 // ErrCuts means that CutsMax cuts are already in progress.
@@ -23,11 +23,12 @@ var ErrCuts = errors.New("too many concurrent cuts")
 const (
 	// walkBuckets is how many buckets a walk takes at a time: enough entries for their cache misses to overlap.
 	walkBuckets = 8
-	// bucketWork is the cost of visiting a bucket, in entries of a step's budget.
+	// bucketWork is how many entries the visit of one bucket counts as, against the budget of [Cut.Step].
 	bucketWork = 1
 )
 
-// CutDB holds a database's number, and its counts of keys and of keys with a deadline, at the start of a cut.
+// CutDB holds a database's number, and its counts of keys and of keys with a deadline, at the start of a snapshot
+// ([Cut]).
 type CutDB struct{ DB, Keys, Volatile int }
 
 // Cut is a point-in-time snapshot of all databases that is emitted step by step while writes continue. Only the
@@ -37,9 +38,10 @@ type Cut struct {
 	slot int
 	mark header
 	save func(db int, e Entry)
-	// Pieces, if set before the first Step and the first write, receives large values instead of save. It is called once
-	// per value, must not abort the cut, and returns the Sink for the value's elements. Step finishes one value before it
-	// begins the next, but writes may emit elements of a value out of turn, and KeepPace may finish it.
+	// Pieces, if set before the first Step and the first write, is called for large values in place of save. It is called
+	// once per value, must not abort the snapshot, and returns the Sink for the value's elements. Step finishes one value
+	// before it begins the next. But a write may emit elements of any unfinished value, and [Store.KeepPace] may finish
+	// such a value.
 	Pieces func(db int, e Entry) Sink
 
 	databases []CutDB
@@ -54,7 +56,7 @@ type Cut struct {
 	values []*opened
 
 	keys, saved int
-	// marks is an upper bound on the number of entries that carry this cut's mark.
+	// marks is an upper bound on the number of entries that are marked as already saved for this snapshot.
 	marks int
 	state cutState
 }
@@ -72,7 +74,8 @@ type cutState uint8
 
 const (
 	cutRunning cutState = iota
-	// cutAborted is a cut that saves nothing more, but whose marks must be cleared before its bit can be reused.
+	// cutAborted is the state of a snapshot that saves nothing more. Its "already saved" bit must still be cleared in all
+	// entries before another snapshot can use that bit.
 	cutAborted
 	cutOver
 )
@@ -121,8 +124,8 @@ func (c *Cut) add(t cutTable) {
 	t.place[c.slot] = len(c.tables)
 }
 
-// follow adds part, the table of a slot just detached from t, to the walk, unless the walk has already passed that
-// slot. The walk of part starts where the walk of t stood in the slot.
+// follow is called when a hash slot has been detached from t into its own table, part. It adds part to the snapshot's
+// walk, unless the walk has already passed that slot. The walk of part starts where the walk of t stood in the slot.
 func (c *Cut) follow(t *table, slot int, part *table) {
 	if !c.wants(t) || c.only != nil && !c.only.Has(slot) {
 		return
@@ -133,7 +136,7 @@ func (c *Cut) follow(t *table, slot int, part *table) {
 	}
 }
 
-// Cuts returns how many cuts are running.
+// Cuts returns how many point-in-time snapshots ([Cut]) are running.
 func (s *Store) Cuts() int {
 	n := 0
 	for _, c := range s.cuts {
@@ -153,7 +156,8 @@ func (c *Cut) Step(entries int) (more bool) {
 	return c.state == cutRunning
 }
 
-// Abort ends the cut; nothing is saved from now on. Reclaim clears any marks that the cut leaves behind.
+// Abort ends the snapshot; nothing is saved from now on. Reclaim later clears the "already saved" marks that it leaves
+// on entries.
 func (c *Cut) Abort() {
 	if c.state != cutRunning {
 		return
@@ -161,7 +165,7 @@ func (c *Cut) Abort() {
 	c.state = cutAborted
 	c.save, c.Pieces = nil, nil
 	c.values = slices.DeleteFunc(c.values, func(o *opened) bool {
-		if o.using == 1<<c.slot && !o.wrote { // No write has left marks in the value, so it needs no cleanup.
+		if o.using == 1<<c.slot && !o.wrote { // No write has marked any of its elements, so the value needs no cleanup.
 			c.s.close(o)
 			return true
 		}
@@ -186,7 +190,8 @@ func (c *Cut) Done() bool { return c.state != cutRunning }
 // Databases returns the databases that had keys when the cut began, ordered by their numbers at that time.
 func (c *Cut) Databases() []CutDB { return c.databases }
 
-// walk advances the cut by about the given number of entries. In an aborted cut it only clears marks.
+// walk advances the snapshot (cut) by about the given number of entries. If the cut was aborted, it emits nothing, and
+// only clears the marks on entries that were saved early.
 func (c *Cut) walk(entries int) {
 	for entries > 0 && (c.at < len(c.tables) || len(c.values) > 0) {
 		if len(c.values) > 0 {
@@ -194,7 +199,7 @@ func (c *Cut) walk(entries int) {
 			return
 		}
 		t := &c.tables[c.at]
-		if t.detached && c.state == cutAborted { // Marks in a flushed table do not matter, and the table may be partly freed.
+		if t.detached && c.state == cutAborted { // Marks need no clearing in a flushed table, which may also be partly freed.
 			c.at++
 			continue
 		}
@@ -215,7 +220,8 @@ func (c *Cut) walk(entries int) {
 	}
 }
 
-// pass visits one entry for the walk: it clears the cut's mark if the entry has it, and otherwise emits the entry.
+// pass visits one entry for the snapshot's walk. If the entry is marked as already saved, pass clears the mark;
+// otherwise it emits the entry.
 func (c *Cut) pass(db int, e Entry) {
 	switch h := e.header(); {
 	case h.has(c.mark):
@@ -226,7 +232,8 @@ func (c *Cut) pass(db int, e Entry) {
 	}
 }
 
-// hand emits an entry to the cut's owner, through Pieces if the value is large and through save otherwise.
+// hand passes an entry to the snapshot's consumer: piece by piece through Pieces if the value is large, and otherwise
+// through the save callback.
 func (c *Cut) hand(db int, e Entry) {
 	c.saved++
 	if c.open(db, e) {
@@ -237,7 +244,8 @@ func (c *Cut) hand(db int, e Entry) {
 	c.s.saving = false
 }
 
-// finish ends the cut and frees its mark bit for reuse. No entry may carry its mark any more.
+// finish ends the cut (snapshot), and lets a later cut reuse the bit with which it marked entries as already saved.
+// That bit must be clear in every entry by now.
 func (c *Cut) finish() {
 	if c.state == cutOver {
 		return
@@ -255,11 +263,12 @@ func (c *Cut) finish() {
 	c.at = 0
 }
 
-// has reports whether the walk has yet to reach the key with the given hash in t.
+// has reports whether this snapshot's walk has yet to reach the key with the given hash in t.
 func (c *Cut) has(t *table, hash uint64) bool {
 	at := t.place[c.slot] - 1
 	return at >= c.at && t.keys.Selects(c.only, hash) && !t.keys.Visited(hash, c.tables[at].from)
 }
 
-// wants reports whether the cut is running and has yet to finish walking t, whose entries must then stay allocated.
+// wants reports whether the snapshot is running and has yet to finish walking t, whose entries must then stay
+// allocated.
 func (c *Cut) wants(t *table) bool { return c.state == cutRunning && t.place[c.slot] > c.at }

@@ -81,7 +81,7 @@ func TestCutsMax(t *testing.T) {
 	if _, err := s.Cut(nil); !errors.Is(err, ErrCuts) {
 		t.Fatalf("one cut too many: %v", err)
 	}
-	cuts[3].Abort() // This cut has left no marks, so its bit is free at once.
+	cuts[3].Abort() // This snapshot has marked no entry as saved, so its slot is free for another at once.
 	c, err := s.Cut(func(int, Entry) { saves++ })
 	if err != nil || s.Cuts() != CutsMax {
 		t.Fatalf("%v, %d cuts", err, s.Cuts())
@@ -129,7 +129,7 @@ func TestCutAbortsItself(t *testing.T) {
 			t.Fatal(err)
 		}
 		for i := range 100 {
-			if write || i < 5 { // some marks for the walk to run into
+			if write || i < 5 { // Writes mark their keys as already saved, which the walk must cope with.
 				put(s, 0, strconv.Itoa(i), "changed", NoExpire)
 			}
 		}

@@ -7,7 +7,8 @@ import (
 	"valkey/internal/slot"
 )
 
-// sighting is the model of a cut: the keys at its start that it has not emitted yet.
+// sighting models a point-in-time snapshot ([Cut]): it holds the keys that existed at its start and have not been
+// emitted yet.
 type sighting struct {
 	cut  *Cut
 	left [modelDatabases]map[string]record
@@ -22,7 +23,7 @@ type held struct {
 	changed []bool
 }
 
-// same reports whether the value is what was pinned, except for what is known to have changed.
+// same reports whether the pinned bytes still equal want, ignoring those that were reported as changed.
 func (h *held) same() bool {
 	b := h.pinned.Bytes()
 	if h.changed == nil || len(b) != len(h.want) {
@@ -36,7 +37,7 @@ func (h *held) same() bool {
 	return true
 }
 
-// cutting performs a random operation on cuts or pins.
+// cutting performs a random operation on snapshots ([Cut]) or pinned values.
 func (m *machine) cutting() {
 	switch op := m.next(14); {
 	case op < 2:
@@ -85,7 +86,7 @@ func (m *machine) beginCut() {
 		m.compare(e, e.Key(), want, true)
 	})
 	if err != nil {
-		// An aborted cut may still occupy its mark bit.
+		// An aborted snapshot may still occupy one of the CutsMax mark bits.
 		if !errors.Is(err, ErrCuts) || m.s.marks != 1<<CutsMax-1 {
 			m.t.Fatalf("cut: %v with %d running", err, len(m.cuts))
 		}
@@ -110,7 +111,7 @@ func (m *machine) beginCut() {
 	}
 }
 
-// closeCut removes a cut that is over from the model, and checks that it has emitted everything unless it was aborted.
+// closeCut removes a finished snapshot from the model, and checks that it has emitted everything unless it was aborted.
 func (m *machine) closeCut(at int, aborted bool) {
 	m.t.Helper()
 	x := m.cuts[at]
@@ -167,7 +168,7 @@ func (m *machine) unpin(at int) {
 	m.pins = append(m.pins[:at], m.pins[at+1:]...)
 }
 
-// finishCuts runs all cuts to their end, and releases all pins.
+// finishCuts runs all snapshots to their end, and releases all pinned values.
 func (m *machine) finishCuts() {
 	for len(m.cuts) > 0 {
 		at := m.next(len(m.cuts))

@@ -29,7 +29,7 @@ func (db *DB) Store() *Store { return db.s }
 // ID returns the number of the database.
 func (db *DB) ID() int { return db.id }
 
-// Len returns how many keys there are, expired ones included and those of hidden slots left out.
+// Len returns how many keys there are. It includes expired keys, but not those in slots hidden by [Store.HideSlots].
 func (db *DB) Len() int { return db.keys.Shown() }
 
 // Volatile returns how many of the keys that Len counts have a deadline.
@@ -133,8 +133,8 @@ func (db *DB) link(e Entry, hash uint64, at int64) {
 	}
 }
 
-// overwrite replaces e's value and deadline, and keeps its age. The entry is rewritten in place if its allocation fits
-// the new contents.
+// overwrite replaces e's value and deadline, and keeps its LRU/LFU age. The entry is rewritten in place if its
+// allocation fits the new contents.
 func (db *DB) overwrite(e Entry, h header, hash uint64, v *value, at int64) Entry {
 	db.s.wrote()
 	if h.typ() == Opaque {
@@ -171,8 +171,8 @@ func (db *DB) overwrite(e Entry, h header, hash uint64, v *value, at int64) Entr
 	return fresh
 }
 
-// rewrite replaces the value in place, in an entry whose allocation fits v. It also reuses the allocation of an outer
-// value if that fits.
+// rewrite replaces the value in place, in an entry whose allocation fits v. If the old value has a separate allocation,
+// it reuses that too if it fits.
 func (s *Store) rewrite(e Entry, h header, v *value) {
 	if v.outer() && h.has(flagOuter) {
 		if o := e.outer(h); mem.Cap(len(v.text)) == o.cap && !s.pinned(o) && !s.Lent(v.text) {
@@ -220,7 +220,8 @@ func (db *DB) relink(e, fresh Entry, hash uint64, was, at int64) {
 	}
 }
 
-// unlink removes an entry from the indexes. The caller must have preserved it for the running cuts first.
+// unlink removes an entry from the indexes. The caller must first have called preserve, so that running snapshots still
+// get the entry.
 func (t *table) unlink(e Entry, hash uint64) {
 	ok := t.keys.Delete(hash, e.ref)
 	invariant.Check(ok, "store: an entry is not in its database")
@@ -242,8 +243,8 @@ func (db *DB) Delete(key []byte, hash uint64) bool {
 	return true
 }
 
-// Unlink is the same as Delete: both leave values that are slow to free to Reclaim. A string is never slow to free: it
-// returns to the arena in one step, and its pages are released to the system incrementally.
+// Unlink is the same as Delete: with both, a value that is slow to free is freed later, by Reclaim. A string is never
+// slow to free: it returns to the arena in one step, and its pages are released to the system incrementally.
 func (db *DB) Unlink(key []byte, hash uint64) bool { return db.Delete(key, hash) }
 
 // Remove deletes an entry.

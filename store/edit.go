@@ -9,8 +9,8 @@ const editEmbedMax = 512
 // batchMin is the smallest number of changes for which it pays to move a body out of its entry and back; see Batch.
 const batchMin = 5
 
-// Edit is an in-place change of a non-string value. Begin preserves the old value for the running cuts, and End updates
-// the memory accounting. Nothing else may write to the store between the two.
+// Edit is an in-place change of a non-string value. Begin preserves the old value for any running snapshots, and End
+// updates the memory accounting. Nothing else may write to the store between the two.
 type Edit struct {
 	db *DB
 	e  Entry
@@ -29,10 +29,10 @@ func (db *DB) Edit(e Entry) Edit {
 	return ed
 }
 
-// At returns an Edit for e that has not begun; call Begin before changing the value.
+// At returns an Edit for e. The edit has not begun: call Begin before changing the value.
 func (db *DB) At(e Entry) Edit { return Edit{db: db, e: e} }
 
-// Begin starts the change, first preserving the old value for the running cuts.
+// Begin starts the change, first preserving the old value for any running snapshots.
 func (ed *Edit) Begin() {
 	ed.db.before(ed.e)
 	ed.used = ed.db.s.allocated()
@@ -92,7 +92,7 @@ func (ed *Edit) Resize(enc Encoding, n int) Value {
 }
 
 // Drop frees a part that was split off the value; enc and body must describe the part as a value of the same type. A
-// large part is left to Reclaim. While cuts are emitting the value in pieces, the part is kept intact for them.
+// large part is left to Reclaim. While a snapshot is emitting the value piece by piece, the part is kept intact for it.
 func (ed *Edit) Drop(enc Encoding, body []byte) {
 	s := ed.db.s
 	h := makeHeader(ed.e.Type(), enc, 0) | header(len(body))<<valueShift

@@ -87,7 +87,7 @@ func (e Entry) body(h header) []byte {
 	return e.s.arena.Bytes(e.ref, start+h.bodyLen())[start:]
 }
 
-// size returns the bytes of the entry itself, without an outer value.
+// size returns the bytes of the entry itself, not counting a value that is allocated separately.
 func (e Entry) size(h header) int { return int(h.keyUnits())*8 + e.keyLen(h) + h.bodyLen() }
 
 func (e Entry) outer(h header) outer {

@@ -136,7 +136,7 @@ func (p *pool) offer(score uint64, db int, key []byte) {
 const evictableSamples = 1024
 
 // EvictableBytes estimates the bytes that evicting under a policy can free. Where every key of a database can be
-// evicted the figure is exact, and includes hidden slots.
+// evicted the figure is exact, and includes the keys hidden by [Store.HideSlots].
 func (s *Store) EvictableBytes(p Policy) (bytes int) {
 	if p == NoEviction {
 		return 0

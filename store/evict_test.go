@@ -74,7 +74,7 @@ func TestVictimNone(t *testing.T) {
 			t.Errorf("policy %d found a victim", p)
 		}
 	}
-	// A pooled candidate that was deleted, or has lost its deadline, must not be returned.
+	// A key in the eviction pool that was deleted, or has lost its deadline, must not be returned.
 	put(s, 1, "a", "v", 1)
 	put(s, 1, "b", "v", 2)
 	if _, e, _ := s.Victim(VolatileTTL, 5); string(e.Key()) != "a" {

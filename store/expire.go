@@ -27,7 +27,7 @@ const (
 type expiry struct {
 	// next is the database to visit next, modulo the number of databases.
 	next int
-	// overtime says that the last call ran out of time.
+	// overtime says that the last cycle of active expiry ran out of time.
 	overtime bool
 	// stale is the running average of the share of sampled keys that had expired, in percent.
 	stale float64

@@ -3,8 +3,8 @@ package store
 import "valkey/store/mem"
 
 const (
-	// fitStep is the smallest step, in bytes, by which the capacity of an outer body changes. The arena's small size
-	// classes are finer, and would make a body move with each added element.
+	// fitStep is the smallest step, in bytes, by which the capacity of a separately allocated value body changes. The
+	// arena's small size classes are finer, and would make a body move with each added element.
 	fitStep = 32
 
 	// fitTightMax is the longest body that gets no spare capacity. Longer ones occur only if the encoding limits are
@@ -12,8 +12,8 @@ const (
 	fitTightMax = 128 << 10
 )
 
-// fittedRoom returns the capacity to allocate for an outer body of n bytes. Size classes are geometric, so the total
-// copying for a body that grows through them is still proportional to its length.
+// fittedRoom returns the capacity to allocate for a separately allocated value body of n bytes. Size classes are
+// geometric, so the total copying for a body that grows through them is still proportional to its length.
 func fittedRoom(n int) int {
 	if n > fitTightMax {
 		n += n / 16
@@ -21,9 +21,9 @@ func fittedRoom(n int) int {
 	return mem.Cap((n + fitStep - 1) &^ (fitStep - 1))
 }
 
-// fit prepares an outer body for a length of n bytes, by moving it to the allocation that wastes least. A shrinking
-// body keeps its capacity if it would need it again after growing by 1/32, so that a fluctuating length does not move
-// it.
+// fit prepares a separately allocated value body for a length of n bytes, by moving it to the allocation that wastes
+// least. A shrinking body keeps its capacity if it would need it again after growing by 1/32, so that a fluctuating
+// length does not move it.
 func (ed *Edit) fit(n int) {
 	h := ed.e.header()
 	if !h.has(flagOuter) {
@@ -40,8 +40,8 @@ func (ed *Edit) fit(n int) {
 	}
 }
 
-// trim moves the first n bytes of an outer body to a smaller allocation. If the system refuses the memory, the body
-// stays where it is, because deletions must still work then.
+// trim moves the first n bytes of a separately allocated value body to a smaller allocation. If the system refuses the
+// memory, the body stays where it is, because deletions must still work then.
 func (ed *Edit) trim(h header, n int) {
 	s := ed.db.s
 	o := ed.e.outer(h)
@@ -53,7 +53,8 @@ func (ed *Edit) trim(h header, n int) {
 	putOuter(ed.e.body(h), s.replace(o, room))
 }
 
-// endBatch releases the capacity that a batch has left unused, and moves a short body back into its entry.
+// endBatch releases the capacity that a run of changes (see Edit.Batch) has left unused, and moves a short value body
+// back into its entry.
 func (ed *Edit) endBatch() {
 	ed.batch = false
 	h := ed.e.header()

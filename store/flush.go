@@ -5,15 +5,17 @@ import "valkey/store/mem"
 // flushedTable is the table of a flushed database or slot, waiting to be freed.
 type flushedTable struct {
 	*table
-	// kept says that a cut still needed the table when it was flushed, so its bytes do not count as used.
+	// kept says that a running snapshot still needed the table when it was flushed. Its bytes then do not count as used
+	// memory.
 	kept bool
-	// evacuated is the scan cursor of evacuate in this table.
+	// evacuated is the scan cursor with which Store.evacuate hands this table's entries to the running snapshots and frees
+	// them.
 	evacuated uint64
 }
 
 // Flush empties the database and returns how many keys it had. With lazy, Reclaim frees their memory later. Freeing is
-// also deferred if a cut has yet to walk the database. That memory stops counting as used at once, so that no key is
-// evicted and no command refused for memory that only a cut holds.
+// also deferred if a running snapshot (Cut) has yet to walk the database. That memory stops counting as used at once,
+// so that no key is evicted and no command refused for memory that only a snapshot holds.
 func (db *DB) Flush(lazy bool) int {
 	s := db.s
 	t := db.table
@@ -27,8 +29,8 @@ func (db *DB) Flush(lazy bool) int {
 	return n
 }
 
-// detach disposes of a table that no database has any more: it is kept if a cut needs it, left as garbage with lazy,
-// and otherwise freed at once.
+// detach disposes of a table that no database has any more. The table is kept if a running snapshot needs it; otherwise
+// it is freed, later if lazy is set and at once if not.
 func (s *Store) detach(t *table, lazy bool) {
 	s.wrote()
 	t.detached, t.slots = true, slotBytes{}

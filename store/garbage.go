@@ -26,10 +26,10 @@ func (s *Store) Reclaimed() uint64 { return s.reclaimed }
 // ResetReclaimed resets the count that Reclaimed returns.
 func (s *Store) ResetReclaimed() { s.reclaimed = 0 }
 
-// KeepPace does background work in proportion to the writes: it frees garbage until no more is allocated than when the
-// garbage first appeared, makes cuts emit and release the memory that they hold, and compacts for newly created slabs.
-// Called after each write, it keeps those from inflating memory, however fast writes arrive. Like a write, it
-// invalidates entries and may emit to cuts.
+// KeepPace does background work in proportion to the writes. It frees deleted data until memory use is back to its
+// level when that garbage first appeared, makes running snapshots ([Cut]) emit and release what they hold, and compacts
+// to make up for new slabs. Called after each write, it keeps all three from inflating memory, however fast writes
+// arrive. Like a write, it invalidates entries and may emit to snapshots.
 func (s *Store) KeepPace() {
 	if s.garbage != 0 || s.owesCompaction() || s.holdsForCuts() {
 		s.keepPace()
@@ -64,10 +64,10 @@ func (s *Store) Reclaimable() bool {
 	return len(s.unlinked) > 0 || s.freeableFlushed() >= 0 || s.unclean() != nil
 }
 
-// Reclaim frees about n keys or elements of garbage, or cleans up after a cut that was aborted. It reports whether
-// there may be more to do.
+// Reclaim frees about n keys or elements of deleted data, or cleans up after an aborted snapshot ([Cut]). It reports
+// whether there may be more to do.
 func (s *Store) Reclaim(n int) (more bool) {
-	if c := s.unclean(); c != nil { // Aborted cuts come first, because each blocks one of only CutsMax mark bits.
+	if c := s.unclean(); c != nil { // Aborted snapshots come first, as each occupies one of only CutsMax mark bits.
 		c.walk(n)
 		return true
 	}
@@ -93,8 +93,8 @@ func (s *Store) freeGarbage(n int) bool {
 	return i >= 0
 }
 
-// freeableFlushed returns the index of a flushed table that no cut still needs, or -1. It prefers the last, which is
-// cheapest to delete from the slice; the slice can be long, since each flushed slot is a table.
+// freeableFlushed returns the index of a flushed table that no running snapshot still needs, or -1. It prefers the
+// last, which is cheapest to delete from the slice; the slice can be long, since each flushed slot is a table.
 func (s *Store) freeableFlushed() int {
 	i := len(s.flushed) - 1
 	for i >= 0 && s.wanted(s.flushed[i].table) {
@@ -133,8 +133,8 @@ func (s *Store) freeFlushed(i, n int) (more bool) {
 	return more
 }
 
-// drop frees an entry that has been removed from t's indexes, and its value. A value that is slow to free becomes
-// garbage instead, and stops counting towards t's bytes.
+// drop frees an entry that has been removed from t's indexes, and its value. A value that is slow to free is queued to
+// be freed later instead, and stops counting towards t's bytes at once.
 func (s *Store) drop(t *table, e Entry, h header) {
 	if h.typ() != String {
 		if len(s.opened) != 0 && s.leave(t, e, h) {

@@ -73,7 +73,7 @@ func (e Encoding) String() string {
 //
 //	0..3    type
 //	4..7    encoding
-//	8..15   flags; 11..15 are the marks of running cuts, see preserve.go
+//	8..15   flags; 11..15 tell running snapshots to skip the entry, see preserve.go
 //	16..39  age: LRU seconds, or LFU minutes and counter
 //	40..47  length of the key, unless flagLongKey
 //	48..63  length of the value when it lies in the body as bytes

@@ -42,8 +42,8 @@ type Kind interface {
 	// all elements of a value in one batch.
 	Commands(key []byte, batch []Element, emit func(argv ...[]byte))
 	// Compact calls mem.Arena.Move on the allocations of about n elements, starting at cursor at, and returns the next
-	// cursor; 0 is both the start and the end. Cuts may be walking the value, so anything that they track by address must
-	// not move.
+	// cursor; 0 is both the start and the end. Snapshots may be walking the value, so anything that they track by address
+	// must not move.
 	Compact(v Value, at uint64, n int) (next uint64)
 	// Check verifies the value.
 	Check(v Value) error
@@ -56,16 +56,16 @@ type Kind interface {
 // of its skeleton, followed by the Commands of its other elements.
 type Skeletal interface {
 	Kind
-	// InSkeleton reports whether an element belongs to the skeleton.
+	// InSkeleton reports whether an element belongs to the skeleton: the part of a value that only RESTORE can create.
 	InSkeleton(e *Element) bool
 	// WriteSkeleton serializes a value that has only the given elements: the Code of a Form, then the value in that form.
 	WriteSkeleton(w PartWriter, parts []Element)
 }
 
-// Value is a value as its kind sees it: a body, with its Env, Encoding and Cuts.
+// Value is a value as the code for its data type ([Kind]) sees it: its bytes in Body, with its Env, Encoding and Cuts.
 //
-// Value has four words, the most that the compiler keeps in registers. A larger struct is written in words and copied
-// in pairs of words, and each such copy stalls until all earlier stores have reached the cache.
+// Value is four machine words long, the most that the compiler keeps in registers. A larger struct is written in words
+// and copied in pairs of words, and each such copy stalls until all earlier stores have reached the cache.
 type Value struct {
 	*traits
 	// Body is valid until the next change of the value. Only an Edit changes its length.
@@ -76,7 +76,8 @@ type Value struct {
 type traits struct {
 	*Env
 	Encoding Encoding
-	// Cuts tracks the cuts that are emitting the value in pieces; it is nil if there are none. See Piecewise.
+	// Cuts tracks the snapshots ([Cut]) that are emitting the value in pieces; it is nil if there are none. See
+	// [Piecewise].
 	Cuts Cuts
 }
 
@@ -109,7 +110,7 @@ type Env struct {
 	tallies [kindsMax]Tally
 	opaque  opaqueTypes
 
-	// uncut holds the traits of values that no cut is emitting in pieces.
+	// uncut holds the traits of values that no snapshot is emitting in pieces.
 	uncut traitsTable
 }
 
@@ -164,7 +165,7 @@ type Element struct {
 // Form is one RDB serialization format of a type. Code is the type byte that introduces a value in that format.
 type Form struct {
 	Code byte
-	// Redis says that Code denotes this form only in the RDB versions that only Redis writes.
+	// Redis says that Code has this meaning only in RDB versions that Redis writes and Valkey does not.
 	Redis bool
 	// Module distinguishes the forms whose Code is ModuleCode.
 	Module ModuleID
@@ -174,8 +175,9 @@ type Form struct {
 	Read func(r PartReader, add func(Element) error) error
 	// Flat says that each element from Read refers only to bytes read since the previous element.
 	Flat bool
-	// Head and Part serialize a value that a cut emits in pieces: Head writes what precedes the elements, and Part writes
-	// each element that Cuts emits. Only the forms of a Piecewise kind have them.
+	// Head and Part serialize a value that a snapshot ([Cut]) emits in pieces: Head writes what precedes the elements, and
+	// Part writes each element that the kind's Cuts method emits. Only the forms of a [Piecewise] kind have these
+	// functions.
 	Head func(w PartWriter, v Value)
 	Part func(w PartWriter, e *Element)
 	// Extra returns the data of a value that the form cannot hold, or nil. A snapshot stores it where other programs skip
@@ -260,7 +262,7 @@ func (k *Kinds) slot(code byte, redis bool) *formOf {
 	return &k.byForm[code]
 }
 
-// ByForm returns the kind and form for the RDB type byte code; redis is matched against Form.Redis.
+// ByForm returns the kind and form for the RDB type byte code. It finds only a form whose Redis field equals redis.
 func (k *Kinds) ByForm(code byte, redis bool) (Kind, Form, bool) {
 	f := k.slot(code, redis)
 	return f.kind, f.form, f.kind != nil

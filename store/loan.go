@@ -10,7 +10,7 @@ import "valkey/store/mem"
 const (
 	// LoanMin is the length in bytes of the shortest argument for which Borrow lends memory.
 	LoanMin = 512 << 10
-	// loanTail is the minimum space after the argument, for the rest of the request.
+	// loanTail is the minimum space after the long argument in a buffer from Borrow, for the rest of the request.
 	loanTail = 1 << 10
 )
 
@@ -38,7 +38,7 @@ func (s *Store) Lent(text []byte) bool {
 	return len(text) >= LoanMin && s.pins[s.arena.RefOf(text)].lent
 }
 
-// adopt turns text, for which Lent is true, into an outer value without copying it.
+// adopt makes text, a request argument for which Lent is true, a separately allocated value without copying it.
 func (s *Store) adopt(text []byte) outer {
 	ref := s.arena.RefOf(text)
 	p := s.pins[ref]
@@ -55,8 +55,8 @@ type Lease struct {
 	bytes int
 }
 
-// Lease allocates n bytes, or returns false if memory is scarce. If it needs pages that are not resident, it first asks
-// mayGrow for permission. It changes no entry, so it may be called in the middle of a command.
+// Lease allocates n bytes for temporary use, or returns false if memory is scarce. If it needs pages that are not
+// resident, it first asks mayGrow for permission. It changes no entry, so it may be called in the middle of a command.
 func (s *Store) Lease(n int, mayGrow func(n int) bool) (Lease, bool) {
 	if !s.arena.HasResident(n) && (!mayGrow(n) || !s.arena.Ensure(n, SpareForChanges)) {
 		return Lease{}, false
@@ -65,7 +65,7 @@ func (s *Store) Lease(n int, mayGrow func(n int) bool) (Lease, bool) {
 	return Lease{s, s.arena.Alloc(n), n}, true
 }
 
-// Leased returns the bytes of all leases.
+// Leased returns the bytes that Lease has allocated and that are not freed yet.
 func (s *Store) Leased() int { return s.leased }
 
 // Bytes returns the memory, which any goroutine may use until End.

@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// receive puts a request into a loan, and returns the loan, the request and its long argument.
+// receive fills a loan (a buffer borrowed from the store's memory) with a request, and returns the loan, the request
+// and its long argument.
 func receive(t *testing.T, s *Store) (loan *Pinned, request, arg []byte) {
 	t.Helper()
 	const head, n = 27, LoanMin + 5

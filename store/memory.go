@@ -5,11 +5,12 @@ import (
 	"valkey/store/mem"
 )
 
-// Memory is a breakdown of the store's memory, in bytes. Leases are left out, because their holders count them.
+// Memory is a breakdown of the store's memory, in bytes. Memory lent out for other uses (see [Lease]) is left out,
+// because its holders count it.
 type Memory struct {
-	// Used is what the arena has allocated, excluding Kept. It equals Index + Dataset.
+	// Used is what the arena has allocated, excluding the field Kept. It equals Index + Dataset.
 	Used int
-	// Kept is data that commands have deleted but that a cut or a pin holds, or held and has yet to be freed.
+	// Kept is the size of deleted data that has not been freed yet because a snapshot or a reader needs it, or needed it.
 	Kept int
 	// Index is the size of the databases' hash tables, including flushed ones that are not freed yet.
 	Index int
@@ -26,7 +27,8 @@ type Memory struct {
 // Used returns the bytes in use, the figure that is compared with maxmemory.
 func (s *Store) Used() int { return s.allocated() - s.kept }
 
-// allocated returns the arena's used bytes, less leases and values that only a pin keeps from being freed.
+// allocated returns the arena's used bytes, less the memory lent out for things other than data (see [Lease]) and the
+// values that are no longer stored but still pinned by a reader.
 func (s *Store) allocated() int { return s.arena.Used() - s.freedPins - s.leased }
 
 // Memory returns where the memory goes.

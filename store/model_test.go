@@ -45,7 +45,8 @@ type machine struct {
 	t     testing.TB
 	s     *Store
 	aside *Aside
-	// model holds the expected contents of the live databases, followed by those of the Aside.
+	// model holds the expected contents of the live databases, followed by those of the store's second set of databases
+	// ([Aside]).
 	model [2 * modelDatabases]map[string]record
 	cuts  []*sighting
 	pins  []*held
@@ -58,7 +59,7 @@ type machine struct {
 
 func newMachine(t testing.TB, keys int, tags ...string) *machine {
 	t.Helper()
-	// WholeBytes -1 leaves no slack, so relief starts at once.
+	// With WholeBytes -1, writes make a snapshot emit and free the old data that it retains at once (see relief.go).
 	o := Options{Databases: modelDatabases, Slots: tags != nil, WholeBytes: -1}
 	m := &machine{t: t, s: newStoreWith(t, o), keys: keys, tags: tags}
 	m.aside = m.s.Aside()

@@ -30,7 +30,7 @@ func (t Type) Module() string {
 	}
 }
 
-// Class returns Valkey's number of a type.
+// Class returns the number that Valkey uses for t. All module types share one number, ModuleType.
 func (t Type) Class() Type {
 	if t.Module() != "" {
 		return ModuleType
@@ -49,14 +49,15 @@ type Tally struct {
 	Moved, Stayed int64
 }
 
-// Tally returns the tally of a type.
+// Tally returns the totals that INFO reports for all values of the module type t, for updating.
 func (env *Env) Tally(t Type) *Tally { return &env.tallies[t] }
 
-// Tally returns the tally of a type.
+// Tally returns the totals that INFO reports for all values of the module type t.
 func (s *Store) Tally(t Type) Tally { return s.env.tallies[t] }
 
-// ModuleCode is the Form.Code of the values of all modules. A ModuleID follows it, then parts that each begin with a
-// tag, then an end mark. Package rdb writes and reads the id and the end mark, and the kind's form the parts between.
+// ModuleCode is the Form.Code (RDB type byte) of the values of all modules. It is followed by a ModuleID, then fields
+// that each begin with a tag, then an end mark. Package rdb writes and reads the id and the end mark; the type's Form
+// handles the fields in between.
 const ModuleCode = 7
 
 // ModuleID identifies a module's type and encoding version in files: nine 6-bit letters, then a 10-bit version.

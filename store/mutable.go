@@ -58,10 +58,12 @@ func (db *DB) mutable(e Entry, enc Encoding, n, from, to, embed int) (Entry, []b
 	}
 	if h.has(flagOuter) {
 		o := e.outer(h)
-		if n <= rootBytesMax && n < o.len { // The kind has moved the elements out of the body, leaving only a root.
+		// The data type has moved the elements out of the body, which now only refers to them.
+		if n <= rootBytesMax && n < o.len {
 			return db.embed(e, h, enc, n)
 		}
-		if n > o.len { // Clearing the new bytes is a write too: a pin from when the value was longer may still cover them.
+		// Clearing the new bytes is a write too: a reader that pinned the value when it was longer may still need them.
+		if n > o.len {
 			from, to = min(from, o.len), n
 		}
 		switch {
@@ -82,7 +84,7 @@ func (db *DB) mutable(e Entry, enc Encoding, n, from, to, embed int) (Entry, []b
 	return db.reshape(e, h, enc, e.body(h), n, embed)
 }
 
-// embed moves the first n bytes of an outer body into its entry.
+// embed moves the first n bytes of a value that has a separate allocation into its entry, and frees that allocation.
 func (db *DB) embed(e Entry, h header, enc Encoding, n int) (Entry, []byte) {
 	o := e.outer(h)
 	e, b := db.reshape(e, h, enc, db.s.arena.Bytes(o.ref, o.len), n, n)
@@ -135,7 +137,7 @@ func roomFor(n int) int {
 	return n + n/8
 }
 
-// replace moves an outer value to a new allocation with a capacity of at least room bytes.
+// replace moves a value that is stored outside its entry to a new allocation, with a capacity of at least room bytes.
 func (s *Store) replace(o outer, room int) outer {
 	fresh := s.newOuter(s.arena.Bytes(o.ref, o.len), room)
 	s.freeOuter(o)

@@ -66,17 +66,17 @@ type OpaqueValue struct {
 // Byte offsets in the body of an Opaque value.
 const (
 	opaquePointer   = 0  // 8 bytes
-	opaqueNumber    = 8  // 2 bytes: the index of its type in opaqueTypes.all
-	opaqueState     = 10 // 1 byte
+	opaqueNumber    = 8  // offset of a 2-byte index into opaqueTypes.all
+	opaqueState     = 10 // 1 byte: opaqueLive or one of the states that follow it
 	opaqueBodyBytes = 11
 )
 
 // The states of an Opaque value, stored at offset opaqueState.
 const (
 	opaqueLive    = iota
-	opaqueCostly  // deleted, and left to Reclaim
-	opaqueLarge   // deleted, and left to the OpaqueWorker
-	opaqueRetired // already freed or handed over, although its entry still exists
+	opaqueCostly  // deleted; costly to free, so left to Store.Reclaim
+	opaqueLarge   // deleted; large, so the background OpaqueWorker frees it
+	opaqueRetired // freed or passed to the OpaqueWorker, but its entry still exists
 )
 
 // OpaqueTypesMax is how many types libraries can add.
@@ -92,7 +92,8 @@ type opaqueTypes struct {
 	values int
 
 	worker OpaqueWorker
-	// maySaveAside is set during WithSavesAside if there is a worker.
+	// maySaveAside is true while module values may be queued for the background worker to save: during WithSavesAside, if
+	// there is a worker.
 	maySaveAside bool
 }
 
@@ -143,7 +144,8 @@ func (s *Store) OpaqueType(id ModuleID) OpaqueType {
 // HasOpaque reports whether any value of a library exists.
 func (s *Store) HasOpaque() bool { return s.env.opaque.values > 0 }
 
-// MayHaveOpaqueGarbage reports whether Reclaim may free memory of libraries, which Garbage cannot count.
+// MayHaveOpaqueGarbage reports whether Reclaim may be able to free module values. [Store.Garbage] cannot count their
+// memory.
 func (s *Store) MayHaveOpaqueGarbage() bool {
 	return s.HasOpaque() && (len(s.unlinked) > 0 || s.freeableFlushed() >= 0)
 }
@@ -164,8 +166,8 @@ func (db *DB) ReplaceOpaque(e Entry, v OpaqueValue) (old OpaqueValue) {
 	return old
 }
 
-// OpenOpaque returns an entry's value for use by its library. A library may change a value even if it has only asked to
-// read it, so the value is first preserved for the running cuts.
+// OpenOpaque returns an entry's value for use by its module library. A library may change a value even if it has only
+// asked to read it, so the value is first saved for the snapshots in progress.
 func (db *DB) OpenOpaque(e Entry) OpaqueValue {
 	if db.s.marks != 0 && !db.s.saving {
 		db.s.preserve(db.table, e)
@@ -173,19 +175,20 @@ func (db *DB) OpenOpaque(e Entry) OpaqueValue {
 	return e.Opaque()
 }
 
-// Saving reports whether a cut's save callback is running, during which the store must not be written to.
+// Saving reports whether a snapshot's save callback is running, during which the store must not be written to.
 func (s *Store) Saving() bool { return s.saving }
 
-// PreserveOpaque emits to the running cuts every Opaque value of the database that they have not saved yet. Call it
-// before a flush or a swap, at which a library may drop or move what its values refer to.
+// PreserveOpaque emits to the running snapshots every module (Opaque) value of the database that they have not saved
+// yet. Call it before a flush or a swap, at which a module may drop or move what its values refer to.
 func (db *DB) PreserveOpaque() {
 	if db.s.HasOpaque() && db.s.wanted(db.table) {
 		db.s.eachOpaque(db.table, func(e Entry) { db.s.preserve(db.table, e) })
 	}
 }
 
-// retireOpaque emits and then frees the Opaque values of a flushed table that is kept only for cuts. Their memory
-// cannot be told apart from memory in use, so keeping them would cause other keys to be evicted.
+// retireOpaque frees the module (Opaque) values of a flushed table that is kept only for running snapshots, after
+// emitting them to those snapshots. Their memory cannot be told apart from memory in use, so keeping them would cause
+// other keys to be evicted.
 func (s *Store) retireOpaque(t *table) {
 	s.eachOpaque(t, func(e Entry) {
 		s.preserve(t, e)
@@ -201,8 +204,8 @@ func (s *Store) eachOpaque(t *table, f func(Entry)) {
 	}
 }
 
-// unlinkOpaque tells the library that e's value is about to be removed from its key. With mayPutOff, a value that is
-// slow to free is marked to be left to Reclaim or to the worker.
+// unlinkOpaque tells the module library that e's value is about to be removed from its key. With mayPutOff, a value
+// that is slow to free is marked to be freed later, by Reclaim or the OpaqueWorker.
 func (db *DB) unlinkOpaque(e Entry, mayPutOff bool) {
 	if db.s.dbs[db.id] != db { // The database is not a live one, so no client has seen the key.
 		return
@@ -221,8 +224,8 @@ func (db *DB) unlinkOpaque(e Entry, mayPutOff bool) {
 	}
 }
 
-// unlinkOpaqueOf calls unlinkOpaque for the Opaque keys of a slot that is about to be flushed, because no flush event
-// tells libraries about a slot.
+// unlinkOpaqueOf calls unlinkOpaque for the module (Opaque) values of a hash slot that is about to be flushed, because
+// modules get no flush event for a single slot.
 func (db *DB) unlinkOpaqueOf(slot int) {
 	for cursor, more := uint64(0), true; more; more = cursor != 0 {
 		cursor = db.ScanSlot(slot, cursor, func(e Entry) {

@@ -5,9 +5,9 @@ import (
 	"fmt"
 )
 
-// opaqueKind is the Kind of all values of loaded libraries. Such a value counts as one element and refers to nothing in
-// the arena. A library's callbacks need the value's key, which a Kind does not know, so code that saves, loads, copies
-// or digests such a value calls its OpaqueType instead.
+// opaqueKind is the Kind of all values whose types come from loaded module libraries. Such a value counts as one
+// element and refers to nothing in the arena. A module's callbacks need the value's key, which a Kind does not know, so
+// code that saves, loads, copies or digests such a value calls its OpaqueType instead.
 type opaqueKind struct{}
 
 const needsKey = "BUG: the value of a library is used without its key"
@@ -26,8 +26,8 @@ func (opaqueKind) DropsEmpty() bool { return false }
 // Outside implements Kind.
 func (opaqueKind) Outside(Value) int { return 0 }
 
-// Free implements Kind. A library frees a value in one call, so a costly value is deferred to Reclaim or handed to the
-// worker.
+// Free implements Kind. A module frees a value in one call, not in steps, so a value that is costly to free is left for
+// Reclaim or handed to a background worker.
 func (opaqueKind) Free(v Value, _ int) (more bool) {
 	switch v.Body[opaqueState] {
 	case opaqueCostly:

@@ -1,16 +1,16 @@
 package store
 
-// OpaqueWorker saves and frees the large values of libraries on a separate goroutine, because either takes one long
-// call into the library. While it saves, no other library code may run, so the values cannot change. All methods but
-// Drafted must be called by the goroutine that owns the store.
+// OpaqueWorker saves and frees the large values of loaded modules on a separate goroutine, because saving or freeing
+// one takes a single long call into the module. While the worker saves, no other module code may run, so the values
+// cannot change. All methods but Drafted must be called by the goroutine that owns the store.
 type OpaqueWorker interface {
 	// SavesAside reports whether v is large enough to be worth saving with SaveAside.
 	SavesAside(at KeyRef, v OpaqueValue) bool
 	// SaveAside queues a value to be saved once StartSaves is called. w and done are called on the worker's goroutine.
 	SaveAside(w ModuleWriter, at KeyRef, v OpaqueValue, done func())
 	StartSaves()
-	// Occupied reports whether the walk of c has to wait for the worker. If so, wake is called when the walk may continue;
-	// only one wake function is kept per cut.
+	// Occupied reports whether the snapshot walk c has to wait for the worker. If so, wake is called when the walk may
+	// continue; only one wake function is kept per Cut.
 	Occupied(c *Cut, wake func()) bool
 	// AwaitSaves returns when no value is being saved.
 	AwaitSaves()
@@ -41,8 +41,8 @@ func (s *Store) FreeingOpaque() int {
 	return s.env.opaque.worker.Freeing()
 }
 
-// WithSavesAside runs f, which must change no value. Cuts that receive Opaque values during f may queue them for the
-// worker (see SavesAside), which starts saving when f returns.
+// WithSavesAside runs f, which must change no value. During f, snapshot walks ([Store.Cut]) may queue the values of
+// loaded modules for the OpaqueWorker (see SavesAside), which starts saving them when f returns.
 func (s *Store) WithSavesAside(f func()) {
 	o := &s.env.opaque
 	o.maySaveAside = o.worker != nil
@@ -53,14 +53,15 @@ func (s *Store) WithSavesAside(f func()) {
 	}
 }
 
-// SavesAside reports whether a cut's save callback should pass e, of database db, to OpaqueWorker.SaveAside.
+// SavesAside reports whether the save callback of a snapshot walk ([Store.Cut]) should pass e, of database db, to
+// OpaqueWorker.SaveAside, to be saved in the background.
 func (s *Store) SavesAside(db int, e Entry) bool {
 	o := &s.env.opaque
 	return o.maySaveAside && e.Type() == Opaque && o.worker.SavesAside(KeyRef{db, e.Key()}, e.Opaque())
 }
 
-// freeFlushed passes the value of a lazily flushed entry to the worker. FreeEffort is not called, because the library
-// may have dropped what it knew of the key.
+// freeFlushed passes the value of a lazily flushed entry to the worker. It does not ask the module for the FreeEffort,
+// because the module may already have dropped its state for the key.
 func (o *opaqueTypes) freeFlushed(body []byte) {
 	if o.worker != nil && body[opaqueState] != opaqueRetired {
 		o.worker.Free(o.take(body))

@@ -8,38 +8,41 @@ import (
 	"valkey/store/mem"
 )
 
-// wholeBytes is the size of the largest value that a cut emits in one step. Copying that much takes about 20 µs.
+// wholeBytes is the default size of the largest value that a snapshot ([Cut]) emits in one step. Copying that much
+// takes about 20 µs.
 const wholeBytes = 64 << 10
 
 // streamBytes is about how much of a value is emitted at a time, however long its elements are.
 const streamBytes = 256 << 10
 
-// Piecewise is a Kind whose large values a cut can emit element by element, interleaved with writes to them. Values of
-// other kinds are emitted whole, however long that takes.
+// Piecewise is a Kind whose large values a snapshot ([Cut]) can emit element by element, interleaved with writes to
+// them. Values of other kinds are emitted whole, however long that takes.
 type Piecewise interface {
 	Kind
-	// Follow returns a tracker for cuts through v, or nil if v must be emitted whole. The tracker becomes Value.Cuts, and
-	// code that changes the value must notify it first. The tracker calls save to emit an element to a cut.
+	// Follow returns a tracker for snapshot cuts that walk v, or nil if v must be emitted whole. The tracker becomes
+	// Value.Cuts, and code that changes the value must notify it first. The tracker calls save to emit an element to a
+	// cut.
 	Follow(v Value, save func(cut int, e *Element)) Cuts
 }
 
-// Cuts tracks the cuts that are walking one value. For each cut it emits every element as it was when the cut began,
-// either when the walk reaches the element or just before it changes. The cut trackers of packages ptable, tree and
-// spine have all these methods but Walk.
+// Cuts tracks the point-in-time snapshots (cuts; see [Cut]) that are walking one value. For each cut it emits every
+// element as it was when the cut began, either when the walk reaches the element or just before it changes. The
+// trackers of packages ptable, tree and spine have all these methods but Walk.
 type Cuts interface {
-	// Begin starts the cut with the given number, which is below CutsMax.
+	// Begin starts tracking a snapshot cut, identified by a number below CutsMax.
 	Begin(cut int)
-	// Running reports whether the cut has more to walk. A value that converts to a small encoding emits its remaining
-	// elements and ends all its cuts.
+	// Running reports whether the given snapshot cut has more of the value to walk. A value that converts to a small
+	// encoding emits its remaining elements, which ends the walk for all cuts.
 	Running(cut int) bool
-	// Walk advances a running cut by about n elements, and reports whether there is more.
+	// Walk advances a running snapshot cut by about n elements of v, and reports whether there is more.
 	Walk(v Value, cut, n int) (more bool)
-	// Abort stops emitting for the cut; Walk must still be called to clear the cut's marks.
+	// Abort stops emitting elements for the given snapshot cut. Walk must still be called, to clear the marks that the cut
+	// has left in the value.
 	Abort(cut int)
 }
 
-// Finish emits all elements of v that running cuts still need, however long that takes. Call it before dismantling the
-// value's structure.
+// Finish emits all elements of v that running snapshots ([Cut]) still need, however long that takes. Call it before
+// dismantling the value's structure.
 func (v *Value) Finish() {
 	if v.Cuts == nil {
 		return
@@ -51,33 +54,37 @@ func (v *Value) Finish() {
 	}
 }
 
-// Sink receives the elements of a value that a cut emits in pieces. It must not write to the store.
+// Sink receives the elements of a value that a snapshot ([Cut]) emits in pieces. It must not write to the store.
 type Sink interface {
 	// e is valid only until Element returns
 	Element(e *Element)
 	End()
 }
 
-// opened is a large value that one or more cuts are emitting in pieces.
+// opened is a large value that one or more running snapshots ([Cut]) are emitting in pieces.
 type opened struct {
 	s *Store
 	// ref is the address of the value's entry.
 	ref  mem.Ref
 	cuts Cuts
-	// traits are the value's traits for each encoding, with Cuts set to cuts.
+	// traits is the value's own copy of its type's per-encoding traits, in which Cuts points to the tracker in the field
+	// cuts.
 	traits traitsTable
 	sinks  [CutsMax]Sink
-	// parts are keyless entries that keep, for the cuts, the parts that Edit.Drop has removed from the value.
+	// parts are entries without a key. They hold what Edit.Drop has removed from the value, for the snapshots that still
+	// need it.
 	parts []mem.Ref
-	// using has a bit for each cut that has not finished the value.
+	// using has a bit for each running snapshot ([Cut]) that has not finished emitting the value.
 	using uint8
-	// wrote says that the entry or its value has been written to since it was opened.
+	// wrote says that the entry or its value has been written to since a snapshot began to emit it.
 	wrote bool
-	// gone says that the entry is in no table any more. It becomes garbage when the last cut has finished it.
+	// gone says that the entry is in no table any more. It becomes garbage when the last snapshot has finished emitting
+	// it.
 	gone bool
-	// copied is the last result of Copying.Copied, as counted in relief.copied.
+	// copied is how many bytes of changed data the value's tracker has copied for snapshots ([Copying]), as last added to
+	// relief.copied.
 	copied int
-	// listed says that the value is in relief.values.
+	// listed says that the value is in relief.values, the list of values that writes may emit early to free memory.
 	listed bool
 }
 
@@ -88,7 +95,8 @@ func (o *opened) save(cut int, e *Element) {
 	o.s.saving = false
 }
 
-// Huge reports whether the value is large enough for cuts to emit it in pieces, and has a structure that allows it.
+// Huge reports whether the value is large enough for snapshots ([Cut]) to emit it in pieces, and has a structure that
+// allows it.
 func (e Entry) Huge() bool {
 	h := e.header()
 	if h.typ() == String {
@@ -98,7 +106,7 @@ func (e Entry) Huge() bool {
 	return ok && k.Outside(e.Value()) > e.s.wholeBytes && k.Follow(e.Value(), nil) != nil
 }
 
-// open begins to emit e's value in pieces. It returns false if the cut has no Pieces or the value is not Huge.
+// open begins to emit e's value in pieces. It returns false if c.Pieces is nil, or if the value is not [Entry.Huge].
 func (c *Cut) open(db int, e Entry) bool {
 	if c.Pieces == nil || !e.Huge() {
 		return false
@@ -123,11 +131,13 @@ func (c *Cut) open(db int, e Entry) bool {
 	return true
 }
 
-// valueCutsMax is how many of CutsMax may be cuts of single values. The others are left for snapshots.
+// valueCutsMax is how many of the CutsMax concurrent point-in-time walks ([Cut]) may cover only a single value. The
+// others are left for full snapshots.
 const valueCutsMax = 2
 
-// CutValue begins a cut of a single value: sink gets its current elements, from Step and from writes that are about to
-// change them. It returns nil if the value cannot be emitted in pieces, or if too many cuts are running.
+// CutValue begins a point-in-time snapshot of a single value. sink gets the value's current elements, from Step and
+// from writes that are about to change them. It returns nil if the value cannot be emitted in pieces, or if too many
+// snapshots are running.
 func (s *Store) CutValue(e Entry, sink Sink) *Cut {
 	slot, single := bits.TrailingZeros8(^s.marks), 0
 	for m := s.marks; m != 0; m &= m - 1 {
@@ -147,14 +157,14 @@ func (s *Store) CutValue(e Entry, sink Sink) *Cut {
 	return c
 }
 
-// Holds reports whether an entry is the one that CutValue was given and has not been written to since. The cut must not
-// have been stepped.
+// Holds reports whether e is the entry that was passed to CutValue to begin c, and has not been written to since. It
+// may only be called before c's first step.
 func (c *Cut) Holds(e Entry) bool {
 	return len(c.values) > 0 && c.values[0].ref == e.ref && !c.values[0].wrote
 }
 
-// stream advances the cut through the open value o by up to about the given number of elements, and releases o when it
-// is finished.
+// stream emits up to about the given number of elements of o, a large value that c is emitting in pieces. It releases o
+// after the last element.
 func (c *Cut) stream(o *opened, elements int) {
 	e := Entry{c.s, o.ref}
 	elements = min(elements, 1+streamBytes*e.Elements()/e.MemoryUsage())
@@ -175,7 +185,7 @@ func (c *Cut) stream(o *opened, elements int) {
 	}
 }
 
-// kept returns the entries that exist only for the cuts.
+// kept returns the entries that stay allocated only because running snapshots ([Cut]) still need them.
 func (o *opened) kept() []mem.Ref {
 	if o.gone {
 		return append(slices.Clip(o.parts), o.ref)
@@ -183,7 +193,8 @@ func (o *opened) kept() []mem.Ref {
 	return o.parts
 }
 
-// close forgets an open value that no cut needs any more. Entries that were kept only for the cuts become garbage.
+// close forgets a large value that no snapshot is emitting any more. Entries that were kept only for snapshots become
+// garbage.
 func (s *Store) close(o *opened) {
 	delete(s.opened, o.ref)
 	o.using = 0
@@ -197,8 +208,8 @@ func (s *Store) close(o *opened) {
 	}
 }
 
-// leave keeps e, which has been removed from t, allocated if cuts are still emitting its value. It reports whether it
-// did.
+// leave is called for an entry e that has been removed from t. If snapshots are still emitting its value, it keeps e
+// allocated and returns true.
 func (s *Store) leave(t *table, e Entry, h header) bool {
 	o := s.opened[e.ref]
 	if o == nil {
@@ -218,7 +229,8 @@ func (s *Store) moved(e Entry, h header, to Entry) {
 	s.freeEntry(e, h)
 }
 
-// reopen updates Store.opened after an entry has moved. It does nothing unless a cut is emitting the value in pieces.
+// reopen updates Store.opened after an entry has moved. It does nothing unless a snapshot is emitting the value in
+// pieces.
 func (s *Store) reopen(from, to mem.Ref) {
 	if o := s.opened[from]; o != nil {
 		delete(s.opened, from)

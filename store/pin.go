@@ -44,7 +44,7 @@ type pin struct {
 	holders []*Pinned
 	// freed says that no entry refers to the value, so the last Unpin frees it.
 	freed bool
-	// lent says that the memory is a loan that no entry has taken over yet; see Borrow.
+	// lent says that the memory is a request buffer from Borrow that no entry has taken over yet.
 	lent bool
 	// abandoned says that the value is counted in Store.abandoned.
 	abandoned bool
@@ -109,14 +109,14 @@ func (s *Store) Unpin(pinned *Pinned) {
 // PinnedBytes returns the bytes of all pinned values, each counted once.
 func (s *Store) PinnedBytes() int { return s.pinnedBytes }
 
-// Abandoned returns the bytes of deleted or replaced values that were pinned without a Changing callback, as replies
-// pin them. Used leaves them out.
+// Abandoned returns the bytes of deleted or replaced values that are still pinned without a Changing callback, as a
+// reply pins the value that it sends. Used does not count these bytes.
 func (s *Store) Abandoned() int { return s.abandoned }
 
 func (s *Store) pinned(o outer) bool { return len(s.pins) != 0 && len(s.pins[o.ref].holders) > 0 }
 
-// giveWay tells the holders of o's pins that bytes from..to are about to change. It returns false, and tells none, if
-// any holder has no Changing callback and so needs the value unchanged.
+// giveWay warns everyone who has pinned the value o that bytes from..to are about to change. It returns false, and
+// warns nobody, if any of them has no Changing callback and so needs the value unchanged.
 func (s *Store) giveWay(o outer, from, to int) bool {
 	holders := s.pins[o.ref].holders
 	for _, p := range holders {
@@ -132,7 +132,7 @@ func (s *Store) giveWay(o outer, from, to int) bool {
 	return true
 }
 
-// freeOuter frees an outer value, at once or when it is no longer pinned.
+// freeOuter frees a separately allocated value, at once or when it is no longer pinned.
 func (s *Store) freeOuter(o outer) {
 	if s.pinned(o) {
 		p := s.pins[o.ref]
@@ -162,7 +162,8 @@ func (e Entry) Pin(changing Changing) (*Pinned, bool) { return e.s.Pin(e, changi
 func (db *DB) PinForLibrary(e Entry) *Pinned {
 	s, h := db.s, e.header()
 	o := e.outer(h)
-	// Such a pin predates a shrink, and covers the byte for the terminator.
+	// A pin taken before the value shrank still reads the byte where the terminating zero would go, so the value must
+	// move.
 	readsBeyond := func(p *Pinned) bool { return len(p.text) > o.len }
 	if o.cap == o.len || slices.ContainsFunc(s.pins[o.ref].holders, readsBeyond) {
 		used := s.allocated()

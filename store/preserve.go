@@ -6,13 +6,15 @@ import (
 	"valkey/internal/invariant"
 )
 
-// While cuts are running, every write to an entry goes through this file. Code that changes or removes an entry calls
-// DB.before; code that adds one to a database calls DB.stamp.
+// While cuts (point-in-time snapshots; see [Cut]) are running, every write to an entry goes through this file. Code
+// that changes or removes an entry calls DB.before; code that adds one to a database calls DB.stamp.
 //
-// An entry has a cut's mark if the cut's walk has yet to reach it and must skip it: either it was added after the cut
-// began, or its old value has already been emitted. Entries that the walk has passed, or will never see, have no mark.
+// Each cut has a mark, a bit in the entry's header. It is set if the cut's walk over the keys has yet to reach the
+// entry and must skip it: either the entry was added after the cut began, or its old value has already been emitted.
+// Entries that the walk has passed, or will never see, have no mark.
 
-// before emits the entry's value to the cuts that need it. Headers read earlier are stale after it.
+// before must be called before e changes. It emits e's value to the running snapshots ([Cut]) that still need it. Entry
+// headers read earlier are stale afterwards.
 func (db *DB) before(e Entry) {
 	db.s.wrote()
 	if db.s.marks != 0 {
@@ -38,8 +40,8 @@ func (s *Store) preserve(t *table, e Entry) {
 	}
 }
 
-// stamp sets the marks of an entry that is about to be added to the database, so that running cuts skip it. Any other
-// marks are cleared.
+// stamp sets the mark bits of an entry that is about to be added to the database, so that running snapshots ([Cut])
+// skip it. Any other mark bits are cleared.
 func (db *DB) stamp(e Entry, hash uint64) {
 	db.s.wrote()
 	if db.s.marks == 0 {
@@ -65,11 +67,11 @@ func (s *Store) wrote() {
 }
 
 // Writes returns the number of writes to the data; it counts only in builds with invariants. The engine uses it to
-// assert that every write has had its required follow-up.
+// assert that no command has changed the store behind its back.
 func (s *Store) Writes() uint64 { return s.writes }
 
-// Version is a fingerprint of the store that changes with a write, an allocation, a pin or a lease. It reflects writes
-// only in builds with invariants.
+// Version is a fingerprint of the store. It changes when the store is written to, or its memory is allocated, pinned or
+// lent out ([Lease]). It reflects writes only in builds with invariants.
 type Version struct {
 	writes                 uint64
 	allocated, pins, lease int
@@ -78,7 +80,7 @@ type Version struct {
 // Version returns the store's current Version.
 func (s *Store) Version() Version { return Version{s.writes, s.arena.Used(), len(s.pins), s.leased} }
 
-// unclean returns a cut that was aborted and has left marks, or nil.
+// unclean returns an aborted snapshot whose mark bit is still set in some entries, or nil.
 func (s *Store) unclean() *Cut {
 	for m := s.marks; m != 0; m &= m - 1 {
 		if c := s.cuts[bits.TrailingZeros8(m)]; c.state == cutAborted {
@@ -88,7 +90,7 @@ func (s *Store) unclean() *Cut {
 	return nil
 }
 
-// wanted reports whether a running cut has yet to walk through a table.
+// wanted reports whether a running snapshot ([Cut]) has yet to walk through t.
 func (s *Store) wanted(t *table) bool {
 	for m := s.marks; m != 0; m &= m - 1 {
 		if s.cuts[bits.TrailingZeros8(m)].wants(t) {

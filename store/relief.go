@@ -7,54 +7,63 @@ import (
 	"valkey/store/mem"
 )
 
-// A cut keeps memory alive for data that commands have discarded ahead of its walk: flushed tables, deleted large
-// values, and copies of changed nodes that the walk has yet to emit. The cut's owner may step it slowly or not at all.
-// Relief bounds that memory: writes that make memory grow "pay" by emitting such data out of turn, which frees it.
+// A snapshot in progress (a [Cut]) keeps memory alive for data that commands have discarded before the snapshot reached
+// it: flushed tables, deleted large values, and copies of changed nodes. The snapshot's owner may advance it slowly or
+// not at all. Relief bounds that memory: writes that make memory grow "pay" by emitting such data to the snapshot
+// early, which frees it.
 
 const (
-	// slackValues is how far memory may grow before relief starts, in multiples of Options.WholeBytes: 1 MiB by default.
+	// slackValues is how far memory may grow before writes must emit snapshot data early (see [relief]), in multiples of
+	// Options.WholeBytes: 1 MiB by default.
 	slackValues = 16
-	// reliefFactor is how many bytes are emitted for each byte of growth. A value is freed only once it is fully emitted,
-	// so memory grows by 1/reliefFactor of its size meanwhile.
+	// reliefFactor is how many bytes of retained data writes must emit to snapshots for each byte of memory growth. A
+	// value is freed only once it is fully emitted, so memory grows by 1/reliefFactor of its size meanwhile.
 	reliefFactor = 16
 	// reliefElements is how many elements of a value are emitted between two checks of the memory level.
 	reliefElements = 64
-	// elementWork is the fixed cost, in bytes of debt, of emitting an element or entry, in addition to its size.
+	// elementWork is the fixed cost, in bytes (see relief.debt), of emitting an element or entry to a snapshot, in
+	// addition to its size.
 	elementWork = 8
 )
 
-// relief tracks the memory that cuts hold in addition to Store.kept, and how much writes must emit to release both.
+// relief is the state of the mechanism that makes writes emit data to running snapshots early, to free the memory that
+// those retain. It tracks that memory, apart from Store.kept, and how much writes must still emit.
 type relief struct {
-	// values are the open values that hold memory for cuts, or did, in the order in which they began to.
+	// values lists the large values, part-way through a snapshot, that retain memory for it or once did. They are in the
+	// order in which they began to retain it.
 	values []*opened
-	// copied is the Go heap memory, in bytes, of the copies that all open values hold; see Copying.
+	// copied is the Go heap memory, in bytes, of the copies that large values keep for running snapshots; see Copying.
 	copied int
-	// emitted is the total cost in bytes of all elements ever emitted from open values.
+	// emitted is the total cost in bytes of all elements that snapshots have ever emitted from large values (see
+	// [opened]).
 	emitted int
 
-	// ceiling is the Store.level above which writes pay for relief. It is valid while Store.kept is not zero.
+	// ceiling is the Store.level above which writes must emit retained data to snapshots early. It is valid while
+	// Store.kept is not zero.
 	ceiling int
-	// debt is how many bytes writes have yet to emit.
+	// debt is how many bytes of snapshot data writes must still emit early, to offset the memory growth that they caused.
 	debt int
 
-	// paidLevel and paidCopied are Store.level and copied after the last payRelief.
+	// paidLevel and paidCopied are the values that Store.level and the copied field had after the last call of payRelief.
 	paidLevel, paidCopied int
 
 	pacers []Pacer
-	// paced is the arena's active bytes after the pacers were last called.
+	// paced is the arena's active bytes after the last calls of [Pacer.Pace].
 	paced int
 }
 
-// Copying is implemented by Cuts that copy changed data and keep the copies until the walk reaches them.
+// Copying is implemented by a value's per-snapshot state if it copies changed data, and keeps the copies until the
+// snapshot reaches them.
 type Copying interface {
 	// Copied returns about how many bytes of the Go heap the copies use.
 	Copied() int
 }
 
-// Pacer is a holder of pins that is called after each write, so that it can limit the memory that its pins retain.
+// Pacer is a component that pins values, which keeps their memory from being freed. It is called after each write, so
+// that it can limit the memory that its pins retain.
 type Pacer interface {
-	// Pace is told by how many bytes the arena has grown since the last call. It may unpin values, and may block the
-	// writer.
+	// Pace is called with the number of bytes by which the arena has grown since the last call. It may unpin values, and
+	// may block the writer.
 	Pace(grown int)
 }
 
@@ -69,21 +78,24 @@ func (s *Store) RemovePacer(p Pacer) {
 	s.relief.pacers = slices.DeleteFunc(s.relief.pacers, func(o Pacer) bool { return o == p })
 }
 
-// Copied returns how many bytes of the Go heap cuts hold in copies of changed data that they have yet to emit.
+// Copied returns how many bytes of the Go heap running snapshots hold in copies of changed data that they have yet to
+// emit.
 func (s *Store) Copied() int { return s.relief.copied }
 
-// holdsForCuts reports whether KeepPace has anything to do for cuts.
+// holdsForCuts reports whether snapshots in progress retain memory, or a [Pacer] is registered, so that KeepPace has
+// work to do for them.
 func (s *Store) holdsForCuts() bool { return s.kept|s.relief.copied|len(s.relief.pacers) != 0 }
 
-// level is the memory figure whose growth triggers relief. It counts active pages instead of used bytes, because
-// freeing in hash order leaves holes that other sizes cannot use. It excludes pins, leases and garbage, which are freed
-// by other means.
+// level is the memory figure whose growth makes writes emit snapshot data early (see [relief]). It counts active pages
+// instead of used bytes, because freeing in hash order leaves holes that other sizes cannot use. It excludes pinned
+// values that no key refers to, memory lent out for replies, and garbage, which are freed by other means.
 func (s *Store) level() int { return s.arena.Active() - s.freedPins - s.leased - s.garbage }
 
-// heldSlack returns by how many bytes memory may grow, while cuts hold discarded data, before writes pay for relief.
+// heldSlack returns by how many bytes memory may grow, while snapshots retain discarded data, before writes must emit
+// that data early.
 func (s *Store) heldSlack() int { return slackValues * s.wholeBytes }
 
-// keep records that n bytes of the arena are from now on retained only for cuts.
+// keep records that n bytes of the arena are from now on retained only for running snapshots.
 func (s *Store) keep(n int) {
 	if s.kept == 0 {
 		r := &s.relief
@@ -93,7 +105,8 @@ func (s *Store) keep(n int) {
 	s.kept += n
 }
 
-// recount updates the relief accounting after the value was changed, removed from its table, or walked.
+// recount updates the count of memory retained for snapshots (see [relief]) after the value was changed, removed from
+// its table, or walked.
 func (o *opened) recount() {
 	r := &o.s.relief
 	if c, ok := o.cuts.(Copying); ok {
@@ -122,7 +135,8 @@ func (r *relief) trimValues() {
 
 func (s *Store) keepsTooMuch() bool { return s.kept > 0 && s.level() > s.relief.ceiling }
 
-// payRelief emits in proportion to the growth of memory since its last call, while cuts hold too much.
+// payRelief emits data to running snapshots while they retain too much memory. The amount is proportional to the growth
+// of memory since its last call.
 func (s *Store) payRelief() {
 	r := &s.relief
 	if s.keepsTooMuch() {
@@ -141,7 +155,8 @@ func (s *Store) payRelief() {
 	r.paidLevel, r.paidCopied = s.level(), r.copied
 }
 
-// relieve emits one batch of data that cuts hold, and returns its cost in bytes, or 0 if no relief is needed.
+// relieve emits one batch of the data that running snapshots retain, so that it can be freed. It returns the cost in
+// bytes, or 0 if nothing needs emitting.
 func (s *Store) relieve() (work int) {
 	r, tooMuch := &s.relief, s.keepsTooMuch()
 	r.trimValues()
@@ -161,8 +176,8 @@ func (s *Store) relieve() (work int) {
 	return 0
 }
 
-// evacuate deletes some entries of s.flushed[i] as a write would, which emits them to the cuts and frees them. It
-// returns the cost in bytes.
+// evacuate deletes some entries of the flushed table s.flushed[i] as a write would, which emits them to the running
+// snapshots and frees them. It returns the cost in bytes.
 func (s *Store) evacuate(i int) (work int) {
 	g := &s.flushed[i]
 	if !s.wanted(g.table) {
@@ -183,7 +198,7 @@ func (s *Store) evacuate(i int) (work int) {
 	g.bytes += s.allocated() - used
 	s.kept -= bytes - g.bytes
 	s.reclaimed += uint64(len(refs))
-	if g.keys.Len() == 0 { // A cut finds nothing in an empty table, so the buckets can be freed now.
+	if g.keys.Len() == 0 { // A snapshot finds nothing in an empty table, so the buckets can be freed now.
 		for s.freeFlushed(i, freeAtOnce) {
 			continue
 		}

@@ -31,7 +31,8 @@ func (m *machine) flushSlot() {
 	}
 }
 
-// hiding hides some slots, keeps writing and running cuts, and checks that only lookups and cuts see the hidden keys.
+// hiding hides some slots, and keeps writing and running snapshots. It checks that only lookups and snapshots see the
+// hidden keys.
 func (m *machine) hiding(refill func()) {
 	hidden := m.someSlots()
 	m.s.HideSlots(*hidden)

@@ -33,7 +33,7 @@ func (s *Store) KeepsSlots() bool { return s.inCluster }
 
 // HideSlots hides the keys of the given slots in all databases, replacing the previous set of hidden slots. Counts,
 // scans, random choices, eviction and active expiry skip hidden keys. They can still be found and written by name, and
-// cuts include them.
+// snapshots include them.
 func (s *Store) HideSlots(slots slot.Set) {
 	if s.hidden == nil && slots.Empty() || s.hidden != nil && *s.hidden == slots {
 		return

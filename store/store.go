@@ -26,8 +26,8 @@ type Options struct {
 	// separately.
 	Slots bool
 
-	// WholeBytes is the size of the largest value that a cut emits whole. 0 selects the default; tests use -1 to emit
-	// every value in pieces that supports it.
+	// WholeBytes is the size of the largest value that a snapshot ([Cut]) emits in one piece. 0 selects the default; tests
+	// use -1 to split every value that can be split.
 	WholeBytes int
 
 	// ReserveBytes is the address space to reserve for the data; 0 selects the default. See mem.Options.
@@ -57,9 +57,9 @@ type Store struct {
 	// minutes is the current time in the form that entries store for LFU.
 	minutes uint16
 
-	// cuts holds the running cuts, and the aborted ones whose marks are not cleared yet.
+	// cuts holds the running snapshots, and the aborted ones whose marks on the entries are not cleared yet.
 	cuts [CutsMax]*Cut
-	// marks has a bit for each non-nil element of cuts. While it is zero, writes skip all work for cuts.
+	// marks has a bit for each non-nil element of cuts. While it is zero, writes skip all work for snapshots.
 	marks uint8
 
 	// writes counts writes, in builds with invariants; see Writes.
@@ -73,28 +73,29 @@ type Store struct {
 
 	// unlinked holds deleted entries whose values are being freed incrementally.
 	unlinked []mem.Ref
-	// garbage is the bytes of the unlinked entries, and of the flushed tables that are not kept for cuts.
+	// garbage is the bytes that wait to be freed: unlinked entries, and flushed tables that no snapshot needs.
 	garbage int
 
 	// paceHeld suspends KeepPace; see HoldPace.
 	paceHeld bool
-	// ceiling is the allocated bytes when the current garbage first appeared. KeepPace frees garbage down to it.
+	// ceiling is how many bytes were allocated when garbage last rose from zero. KeepPace frees garbage until no more than
+	// that is allocated.
 	ceiling int
 
-	// opened holds the values that cuts are emitting in pieces, by the address of their entry.
+	// opened holds the large values that snapshots are emitting in pieces, by the address of their entry.
 	opened     map[mem.Ref]*opened
 	wholeBytes int
 
-	// saving is set while a cut's callback runs, which must not write to the store.
+	// saving is set while a snapshot ([Cut]) runs its callback, which must not write to the store.
 	saving bool
 
 	pins        map[mem.Ref]pin
 	pinnedBytes int
-	// freedPins is the bytes of pinned values that no entry refers to, including loans.
+	// freedPins is the bytes of pinned values that no entry refers to, including request buffers lent by [Store.Borrow].
 	freedPins int
-	// abandoned is the part of freedPins that replies hold.
+	// abandoned is the bytes of deleted or replaced values that replies still pin. They are included in freedPins.
 	abandoned int
-	// leased is the total bytes of all leases.
+	// leased is the total bytes of arena memory handed out for things other than data, such as replies; see [Lease].
 	leased int
 
 	compacting compaction
@@ -102,7 +103,8 @@ type Store struct {
 
 	asides  []*Aside
 	flushed []flushedTable
-	// kept is the bytes of flushed tables and deleted values that are retained for cuts. They do not count as used.
+	// kept is the bytes of flushed tables and deleted values that are retained for running snapshots. They do not count as
+	// used.
 	kept      int
 	reclaimed uint64
 	expiry    [expireJobs]expiry

@@ -6,8 +6,8 @@ import (
 	"valkey/store/mem"
 )
 
-// table is the contents of a database: what SWAPDB exchanges and a flush detaches. Cuts refer to tables instead of
-// databases, so they still find their data after either.
+// table is the contents of a database: what SWAPDB exchanges and a flush detaches. Snapshots ([Cut]) refer to tables
+// instead of databases, so they still find their data after a swap or a flush.
 type table struct {
 	// keys indexes all entries, partitioned by slot if Options.Slots is set.
 	keys index.Partitioned
@@ -20,7 +20,7 @@ type table struct {
 	ttlMs float64
 	// cursor is the scan cursor of active expiry in volatile.
 	cursor uint64
-	// swept is the scan cursor of active expiry in timed.
+	// swept is active expiry's scan cursor in the timed index.
 	swept uint64
 
 	// bytes is the arena memory that the table uses for its indexes, entries and values.
@@ -30,7 +30,8 @@ type table struct {
 	// hidden is the set of hidden slots, or nil; see HideSlots.
 	hidden *slot.Set
 
-	// place holds, for each cut, the table's index in Cut.tables plus one, or zero if the cut does not include the table.
+	// place holds, for each snapshot cut, the table's index in Cut.tables plus one, or zero if the cut does not include
+	// the table.
 	place [CutsMax]int
 
 	// detached says that the table was flushed, so no key is looked up in it any more.

@@ -6,7 +6,7 @@ import "valkey/store/mem"
 // Hashtable have them. A store has at most one such kind.
 type Timed interface {
 	Kind
-	// Volatile reports whether any element has a deadline, without a walk.
+	// Volatile reports whether any element has a deadline, without scanning the elements.
 	Volatile(v Value) bool
 	// Due reports whether some element's deadline may be earlier than now, in milliseconds.
 	Due(v Value, now int64) bool

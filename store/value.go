@@ -71,7 +71,7 @@ func (s *Store) put(body []byte, v *value) {
 	}
 }
 
-// newOuter copies text into a new outer value with a capacity of at least n bytes.
+// newOuter copies text into a new allocation outside the entry, with a capacity of at least n bytes.
 func (s *Store) newOuter(text []byte, n int) outer {
 	n = mem.Cap(n)
 	r := s.arena.AllocRoom(n, len(text))
@@ -104,7 +104,7 @@ func (s *Store) newEntry(h header, key []byte, at int64, room bool) Entry {
 	return e
 }
 
-// freeBody frees e's outer value, if it has one.
+// freeBody frees e's value, if the value has an allocation of its own outside the entry.
 func (s *Store) freeBody(e Entry, h header) {
 	if h.has(flagOuter) {
 		s.freeOuter(e.outer(h))
@@ -114,7 +114,8 @@ func (s *Store) freeBody(e Entry, h header) {
 // freeEntry frees the entry itself, but not its outer value.
 func (s *Store) freeEntry(e Entry, h header) { s.arena.Free(e.ref, e.size(h)) }
 
-// copyBody fills to, the body of a new entry, with a copy of from's body. An outer value is duplicated.
+// copyBody fills to, the body of a new entry, with a copy of from's body. A value that is stored outside the entry is
+// duplicated.
 func (s *Store) copyBody(to []byte, from Entry, h header) {
 	if h.has(flagOuter) {
 		o := from.outer(h)
