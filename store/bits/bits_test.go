@@ -177,7 +177,7 @@ func TestHLLModel(t *testing.T) {
 		b := NewHLL(nil)
 		var want Raw
 		sparseMax := []int{0, 18, 100, 3000, 20_000}[seed%5]
-		span := []int{50, 2000, Registers}[seed%3] // A small span makes runs join and split.
+		span := []int{50, 2000, Registers}[seed%3] // A small span makes the sparse encoding's runs join and split.
 		for i := range 1500 {
 			register, n := rng.IntN(span), byte(rng.IntN(4)+1)
 			if rng.IntN(200) == 0 {

@@ -37,7 +37,7 @@ const (
 	valueRunMax = 4
 	valueMax    = 32
 
-	joinedRuns = 5 // how many runs join examines after a change
+	joinedRuns = 5 // number of runs checked for merging after a change
 )
 
 // HLL is a string that IsHLL has accepted.
@@ -292,7 +292,7 @@ func (b HLL) locate(from runPosition, register int) (at, before, first int, r ru
 	before = from.at
 	first = from.first
 	for at < len(b) {
-		// Fast path: the next offset does not depend on the table lookup, so the CPU can run ahead.
+		// Fast path: advancing at does not depend on the result of the shortRuns lookup, so the CPU can run ahead.
 		if n := int(shortRuns[b[at]].n); n != 0 && register >= first+n {
 			before = at
 			at++

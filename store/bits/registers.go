@@ -17,7 +17,8 @@ const (
 
 	countStep  = 256
 	mergeGroup = 32
-	// The last group is left to Go, since the assembly accesses bytes past its end.
+	// mergeGroups is how many groups of mergeGroup registers the assembly handles. The last group is left to Go, since the
+	// assembly accesses bytes past a group's end.
 	mergeGroups  = Registers/mergeGroup - 1
 	registerWord = 8
 )
