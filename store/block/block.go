@@ -83,7 +83,7 @@ type Block struct {
 	count int
 	// used is the total bytes of the keys, values and deadlines.
 	used int
-	// head is the size of the head in bytes.
+	// head is the size of the block's header in bytes.
 	head    int
 	special bool
 	dense   bool
@@ -132,7 +132,8 @@ func (k *Block) Size() int { return k.head + k.count*k.places() + k.used }
 // Bytes returns the block.
 func (k *Block) Bytes() []byte { return k.b[:k.Size()] }
 
-// Special reports whether some element may have a deadline or an outer key or value. False means that none does.
+// Special reports whether some element may have a deadline, or a separately allocated key or value. False means that
+// none does.
 func (k *Block) Special() bool { return k.special }
 
 // places returns the number of per-element arrays after the head: tags, key lengths and, for Pairs, value lengths. Each
@@ -275,7 +276,7 @@ func outerRef(p []byte) (mem.Ref, int) {
 	return r, int(binary.LittleEndian.Uint32(p[5:]))
 }
 
-// Tag returns the tag of element i.
+// Tag returns the tag of element i: one byte of its key's hash.
 func (k *Block) Tag(i int) byte { return k.b[k.head+i] }
 
 func (k *Block) keyCode(i int) int { return int(k.b[k.head+k.count+i] &^ deadlineBit) }
@@ -411,10 +412,11 @@ func (k *Block) Range(from, to int, yield func(Element) bool) {
 	}
 }
 
-// FreeOuter frees the outer keys and values, and returns the bytes freed. The block must not be used afterwards.
+// FreeOuter frees the separately allocated keys and values, and returns the bytes freed. The block must not be used
+// afterwards.
 func (k *Block) FreeOuter() int { return k.eachOuter(k.freeAt) }
 
-// OuterBytes returns the memory that the outer keys and values take.
+// OuterBytes returns the memory that the separately allocated keys and values take.
 func (k *Block) OuterBytes() int {
 	return k.eachOuter(func(at int) int {
 		_, n := outerRef(k.b[at:])
@@ -422,7 +424,8 @@ func (k *Block) OuterBytes() int {
 	})
 }
 
-// eachOuter calls f with the offset of each reference to an outer key or value, and returns the sum of the results.
+// eachOuter calls f with the offset of each reference to a separately allocated key or value, and returns the sum of
+// the results.
 func (k *Block) eachOuter(f func(at int) int) (n int) {
 	if !k.special {
 		return 0
@@ -453,7 +456,7 @@ func (k *Block) freeAt(at int) int {
 	return mem.Cap(n)
 }
 
-// MoveOuter compacts the outer keys and values with mem.Arena.Move.
+// MoveOuter defragments the separately allocated keys and values with mem.Arena.Move.
 func (k *Block) MoveOuter() {
 	k.eachOuter(func(at int) int {
 		if to, moved := k.a.Move(outerRef(k.b[at:])); moved {
@@ -463,7 +466,8 @@ func (k *Block) MoveOuter() {
 	})
 }
 
-// Clone makes a byte-for-byte copy of a block independent of the original, by duplicating its outer keys and values.
+// Clone makes k, a byte-for-byte copy of a block, independent of the original by duplicating its separately allocated
+// keys and values.
 func (k *Block) Clone() {
 	k.eachOuter(func(at int) int {
 		putRef(k.b[at:], k.a.Copy(outerRef(k.b[at:])))

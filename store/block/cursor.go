@@ -2,7 +2,8 @@ package block
 
 import "math/bits"
 
-// Cursor is a position between two elements of a block, dense or not. The zero value is before the first element.
+// Cursor is a position between two elements of a block, in either the plain or the dense (binary integer) encoding. The
+// zero value is before the first element.
 type Cursor struct {
 	index int
 	// passed is the total bytes of the elements before the cursor.
@@ -66,7 +67,8 @@ type Index struct {
 	passed [marksMax]uint32
 }
 
-// Index prepares x for the given number of seeks in the block. For fewer than seeksPerIndex, it records no marks.
+// Index prepares x to speed up the given number of seeks in the block. For fewer than seeksPerIndex it records no
+// offsets, since that would not pay off.
 func (k *Block) Index(x *Index, seeks int64) {
 	x.shift = bits.Len(uint(k.count))
 	if seeks < seeksPerIndex {

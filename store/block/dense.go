@@ -10,9 +10,9 @@ import (
 	"valkey/store/siphash"
 )
 
-// A dense block stores integers in binary. It flags them with the bits that otherwise flag deadlines and outer keys and
-// values, so it can have neither, and is never Special. A key that spells an integer is always stored as one, with the
-// tag from splitKey instead of the caller's.
+// A dense block stores integers in binary. It flags them with the bits that otherwise flag deadlines and separately
+// allocated keys and values, so it can have neither, and [Block.Special] is false. A key that spells an integer is
+// always stored as one, with the tag from splitKey instead of the caller's.
 //
 // Only small hashes and sets are dense. Key, Value, Element, Keys, Pairs, changes of deadlines, splits and joins do not
 // support dense blocks.

@@ -23,7 +23,7 @@ type Edit struct {
 	from, to int
 	parts    [3]part
 	special  bool
-	// outer is the change in the memory of outer keys and values, in bytes; it may be negative.
+	// outer is the change, in bytes, in the memory of separately allocated keys and values; it may be negative.
 	outer int
 }
 
@@ -93,7 +93,7 @@ func (k *Block) Append(e *Edit, tag byte, key, value []byte, deadline int64) {
 	e.key |= e.expire(&e.parts[2], deadline)
 }
 
-// Delete prepares e to remove element i. An outer key or value is freed at once, before Apply.
+// Delete prepares e to remove element i. A separately allocated key or value is freed at once, before Apply.
 func (k *Block) Delete(e *Edit, i int) {
 	at := k.offset(i)
 	if k.dense {
@@ -111,7 +111,8 @@ func (k *Block) Delete(e *Edit, i int) {
 	}
 }
 
-// Set prepares e to give element i a new value and deadline. An old outer value is freed at once, before Apply.
+// Set prepares e to give element i a new value and deadline. If the old value has a separate allocation, that is freed
+// at once, before Apply.
 func (k *Block) Set(e *Edit, i int, value []byte, deadline int64) {
 	if k.dense {
 		k.setDense(e, i, value)
@@ -209,10 +210,10 @@ func (e *Edit) Need() int {
 	return headOf(e.Len(), e.used()) + e.Len()*e.k.places() + e.used()
 }
 
-// Special returns what Block.Special will report after Apply.
+// Special reports whether, after Apply, some element may have a deadline or a separately allocated key or value.
 func (e *Edit) Special() bool { return e.special }
 
-// OuterChange returns by how many bytes the edit changes the memory of outer keys and values.
+// OuterChange returns by how many bytes the edit changes the memory of separately allocated (outer) keys and values.
 func (e *Edit) OuterChange() int { return e.outer }
 
 // piece is a range of n bytes that moves from offset from to offset to.

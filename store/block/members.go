@@ -6,7 +6,8 @@ import (
 	"valkey/store/siphash"
 )
 
-// This file reads and builds the block of a small set, which has Keys and may be dense.
+// This file reads and builds the block of a small set. Such a block has keys without values, and may store integers in
+// binary ("dense").
 
 // Member returns key i, as a number if it is stored as one.
 func (k *Block) Member(i int) packed.Element {
@@ -91,8 +92,9 @@ func (k *Block) rangeMembers(from, to int, yield func(Element) bool) {
 	}
 }
 
-// MembersFromRun builds a block of count Keys in the buffer room; it is dense if any key is an integer. run must come
-// from a plain listpack (packed.Plain) within KeyInlineMax.
+// MembersFromRun builds a block of count Keys in the buffer room, from the listpack elements in run. The block is dense
+// (stores integers in binary) if any key is an integer. run must come from a plain listpack (packed.Plain), with no key
+// longer than KeyInlineMax.
 func MembersFromRun(room []byte, hash *siphash.Key, run []byte, count int) []byte {
 	front := headBytes + count*Keys.places()
 	b := append(room[:0], make([]byte, front)...)

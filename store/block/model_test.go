@@ -30,7 +30,7 @@ func newArena(t testing.TB) *mem.Arena {
 	return a
 }
 
-// element is what the model knows.
+// element is the reference model's copy of one element of the block.
 type element struct {
 	key, value string
 	deadline   int64
@@ -41,7 +41,7 @@ type machine struct {
 	t     testing.TB
 	a     *mem.Arena
 	shape Shape
-	// b is the block, on the Go heap. Only outer keys and values are in the arena.
+	// b is the block, on the Go heap. Only keys and values that are too long to be inline are in the arena.
 	b     []byte
 	outer int
 	model []element
@@ -209,7 +209,7 @@ func FuzzModel(f *testing.F) {
 	})
 }
 
-// TestWide grows a block beyond the limits of the short head, by count and by bytes, and shrinks it back.
+// TestWide grows a block until it needs the wide header, by element count and by bytes, and shrinks it back.
 func TestWide(t *testing.T) {
 	for name, size := range map[string]int{"count": 0, "bytes": ValueInlineMax} {
 		t.Run(name, func(t *testing.T) {

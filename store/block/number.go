@@ -27,13 +27,14 @@ func zigzag(n int64) uint64 { return uint64(n<<1 ^ n>>63) }
 
 func unzigzag(u uint64) int64 { return int64(u>>1) ^ -int64(u&1) }
 
-// numberCode returns the length byte of a number.
+// numberCode returns the byte that takes the place of a length for the number u. It holds numberBit, the stored width,
+// and the lowest bits of u.
 func numberCode(u uint64) byte {
 	width := min((bits.Len64(u>>nibbleBits)+7)/8, widthMask)
 	return numberBit | byte(width<<nibbleBits) | byte(u&(1<<nibbleBits-1))
 }
 
-// denseLen returns how many bytes a length byte stands for.
+// denseLen returns how many bytes a key or value takes in a dense block, given its length byte.
 func denseLen(code byte) int {
 	if code < numberBit {
 		return int(code)
@@ -42,7 +43,8 @@ func denseLen(code byte) int {
 	return width + (width+1)>>3
 }
 
-// denseBytes is the sum of denseLen, taken eight at a time.
+// denseBytes returns the total size of the data that the length bytes in codes describe. It equals the sum of their
+// denseLen, but handles eight codes at a time.
 func denseBytes(codes []byte) (n int) {
 	for ; len(codes) > 0; codes = codes[min(8, len(codes)):] {
 		x := load8(codes)
@@ -70,8 +72,8 @@ func numberOf(code byte, stored []byte) uint64 {
 	return load8(stored)<<nibbleBits | uint64(code&(1<<nibbleBits-1))
 }
 
-// splitKey divides an integer key into a tag and a rest, of which only the rest is stored as a number. The tag is the
-// lowest byte mixed with the rest, so that round numbers get different tags.
+// splitKey divides an integer key into a one-byte tag and the remaining bits (rest). Only rest is stored as a number.
+// The tag is the lowest byte mixed with rest, so that round numbers get different tags.
 func splitKey(n int64) (tag byte, rest uint64) {
 	u := zigzag(n)
 	return byte(u) ^ mixOf(u>>8), u >> 8
@@ -81,7 +83,7 @@ func joinKey(tag byte, rest uint64) int64 { return unzigzag(rest<<8 | uint64(tag
 
 func mixOf(rest uint64) byte { return byte(rest * 0x9e3779b97f4a7c15 >> 56) }
 
-// keyText returns a key of a dense block. The text of a number is written to room.
+// keyText decodes a key of a dense block, which stores integer keys in binary. Such a key is formatted into room.
 func keyText(tag, code byte, stored []byte, room *Digits) []byte {
 	if code < numberBit {
 		return stored
@@ -89,7 +91,7 @@ func keyText(tag, code byte, stored []byte, room *Digits) []byte {
 	return integer.Format(joinKey(tag, numberOf(code, stored)), room)
 }
 
-// valueText is keyText for a value.
+// valueText decodes a value of a dense block, which stores integers in binary. An integer is formatted into room.
 func valueText(code byte, stored []byte, room *Digits) []byte {
 	if code < numberBit {
 		return stored

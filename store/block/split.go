@@ -29,7 +29,8 @@ func (k *Block) Halves(right []bool) (halves [2]Half) {
 	return halves
 }
 
-// WriteHalf writes one of the two blocks to dst, which has room for its Size.
+// WriteHalf writes h, one of the two blocks into which k is split, to dst, which must hold h.Size bytes. right[i] is
+// true if element i goes to the second block.
 func (k *Block) WriteHalf(dst []byte, h Half, right []bool) {
 	if h.Count == 0 {
 		return
