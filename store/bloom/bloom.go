@@ -121,7 +121,7 @@ func (b Bloom) FirstCapacity() int64 { return b.filter(0).Capacity }
 // Size returns the size in bytes that BF.INFO reports and that the memory limit of a value applies to.
 func (b Bloom) Size() int64 { return Size(b.head().filters, b.head().bytes) }
 
-// Create initializes an empty body as a value with one filter.
+// Create initializes the empty value that ed edits as a Bloom value with one filter.
 func Create(ed *store.Edit, s Settings, first Shape) {
 	begin(ed, s)
 	Grow(ed, first)

@@ -2,9 +2,9 @@ package bloom
 
 import "valkey/store"
 
-// cuts tracks the snapshot cuts that are emitting a value. Bits are only ever set, and only in the last filter, so a
-// cut needs no copy of a page that changes ahead of its walk: it records the bits set since it began, at 4 bytes each,
-// and clears them in the pages that it emits.
+// cuts tracks the running snapshots ([store.Cut]) that are emitting a value. Bits are only ever set, and only in the
+// last filter, so a snapshot needs no copy of a page that changes before it is emitted. Instead it records the bits set
+// since it began, at 4 bytes each, and clears them in the pages that it emits.
 type cuts struct {
 	save func(cut int, e *store.Element)
 	each [store.CutsMax]cut
@@ -18,29 +18,32 @@ type cut struct {
 	// at is the cursor for Bloom.walk.
 	at uint64
 
-	// filters and lastItems are the number of filters, and of items in the last one, when the cut began. Begin is not
-	// given the value, so fix records them at the first walk or write; until then filters is 0.
+	// filters and lastItems are the number of filters, and of items in the last one, when the snapshot began. Begin is not
+	// given the value, so the method fix records them when the value is first read by the snapshot or written; until then
+	// filters is 0.
 	filters   int
 	lastItems int64
 
-	// setSince lists, by page, the bits set since the cut began in what was then the last filter.
+	// setSince lists, by page, the bits set since the snapshot began in what was then the last filter.
 	setSince map[int][]uint32
 	// bitsNoted is the total number of bits in setSince.
 	bitsNoted int
 }
 
-// Follow implements store.Piecewise.
+// Follow returns the tracker that lets snapshots emit a value in pieces while it changes. It implements
+// store.Piecewise.
 func (Kind) Follow(_ store.Value, save func(cut int, e *store.Element)) store.Cuts {
 	return &cuts{save: save}
 }
 
-// Begin implements store.Cuts.
+// Begin starts tracking the value for snapshot i. It implements store.Cuts.
 func (cs *cuts) Begin(i int) { cs.each[i] = cut{running: true} }
 
-// Running implements store.Cuts.
+// Running reports whether snapshot i is still emitting this value. It implements store.Cuts.
 func (cs *cuts) Running(i int) bool { return cs.each[i].running }
 
-// Copied implements store.Copying.
+// Copied returns the bytes used to remember the bits set since the running snapshots began. It implements
+// store.Copying.
 func (cs *cuts) Copied() (n int) {
 	for i := range cs.each {
 		n += 4 * cs.each[i].bitsNoted
@@ -48,10 +51,10 @@ func (cs *cuts) Copied() (n int) {
 	return n
 }
 
-// Abort implements store.Cuts.
+// Abort stops tracking the value for snapshot i. It implements store.Cuts.
 func (cs *cuts) Abort(i int) { cs.each[i] = cut{} }
 
-// fix records the value's filter and item counts for each running cut that does not have them yet.
+// fix records the value's filter and item counts for each running snapshot that does not have them yet.
 func (cs *cuts) fix(b Bloom) {
 	for i := range cs.each {
 		if c := &cs.each[i]; c.running && c.filters == 0 {
@@ -60,7 +63,7 @@ func (cs *cuts) fix(b Bloom) {
 	}
 }
 
-// setting records a bit that is about to be set, for each cut that has yet to emit its page.
+// setting records a bit that is about to be set, for each running snapshot that has yet to emit the bit's page.
 func (cs *cuts) setting(filter int, bit uint64) {
 	page := int(bit / 8 >> pageShift)
 	for i := range cs.each {
@@ -78,7 +81,8 @@ func (cs *cuts) setting(filter int, bit uint64) {
 	}
 }
 
-// Walk implements store.Cuts.
+// Walk emits about n more pages for snapshot i, as they were when it began, and reports whether any remain. It
+// implements store.Cuts.
 func (cs *cuts) Walk(v store.Value, i, n int) (more bool) {
 	b, c := At(v), &cs.each[i]
 	cs.fix(b)

@@ -78,7 +78,8 @@ func (d *description) setCounts(b []byte) {
 	d.items, d.Capacity = int64(le.Uint64(b)), int64(le.Uint64(b[8:]))
 }
 
-// element returns the store.Element for one page of the filter. Its Key is built in the buffer room.
+// element returns the store.Element for one page of the filter's bits. The element's Key is built in room, a scratch
+// buffer.
 func (d *description) element(room []byte, page int, bits []byte, isLast bool) store.Element {
 	key := d.appendCounts(appendBitmapHeader(appendSettings(room[:0], &d.Settings), d.Shape, &d.Seed))
 	e := store.Element{Key: key, Value: bits, Num: int64(page)}
@@ -118,7 +119,7 @@ func (d description) check(isLast bool) error {
 type decoder struct {
 	// description describes the filter being decoded.
 	description
-	// left is the number of filters not yet accepted.
+	// left is the number of filters that remain to be decoded and validated.
 	left     int
 	capacity int64
 	add      func(store.Element) error

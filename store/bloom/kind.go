@@ -40,7 +40,8 @@ func (Kind) Outside(v store.Value) int {
 	return At(v).head().outside
 }
 
-// Free frees up to n pages, last first. The descriptors stay, because the block's size is computed from their number.
+// Free frees up to n bitmap pages, last first. The filter descriptors stay, because the size of the allocation that
+// holds them is computed from their number.
 func (Kind) Free(v store.Value, n int) (more bool) {
 	if len(v.Body) == 0 {
 		return false

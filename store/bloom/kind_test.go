@@ -45,8 +45,8 @@ func change(ed *store.Edit, want []store.Element, r *rand.Rand) []store.Element 
 	return want
 }
 
-// TestCutsOfManyPages checks that two cuts begun at different times each emit the value as it was at their start, while
-// items are added ahead of and behind their walks and the value grows.
+// TestCutsOfManyPages checks that two snapshots ([store.Cut]) begun at different times each emit the value as it was at
+// their start. Meanwhile the value grows, and items are added to both saved and unsaved pages.
 func TestCutsOfManyPages(t *testing.T) {
 	st, err := store.New(store.Options{Databases: 1, Kinds: []store.Kind{bloom.Kind{}}, ReserveBytes: 1 << 30})
 	if err != nil {
