@@ -18,7 +18,8 @@ type Reader struct {
 	codec Codec
 	// plain counts the decompressed bytes.
 	plain int64
-	// free is how far plain may exceed expansionMax times the compressed bytes: expansionFree, except in tests.
+	// free is a fixed allowance in bytes: the output may reach expansionMax times the compressed size, plus free. It is
+	// expansionFree, except in tests.
 	free int64
 	err  error
 }

@@ -70,7 +70,7 @@ func (s *StreamReader) decode(yield func(error) bool) {
 	s.err = damaged(err)
 }
 
-// streamEnds is a StreamReader as its decoder sees it: the input and the output.
+// streamEnds gives a StreamReader's decoder its I/O: Read supplies compressed input, and Write takes decoded output.
 type streamEnds StreamReader
 
 var errClosed = errors.New("the reader is closed")

@@ -18,8 +18,8 @@ type Writer struct {
 	encoder encoder
 	// plain counts the uncompressed bytes written.
 	plain int64
-	// free is how far a snapshot's plain may exceed expansionMax times its compressed bytes. It is half of what a Reader
-	// allows.
+	// free is the allowance, in bytes, by which a snapshot's uncompressed size may exceed expansionMax times its
+	// compressed size. It is half of what a Reader allows.
 	free int64
 }
 
