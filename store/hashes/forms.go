@@ -37,7 +37,7 @@ func (Kind) Forms() []store.Form {
 	}, redisForms...)
 }
 
-// Form returns the form in which Valkey would write v.
+// Form returns the RDB format in which Valkey would write v.
 func (Kind) Form(v store.Value, _ int) store.Form {
 	h := Of(v)
 	switch {
@@ -83,7 +83,8 @@ func writeTimedField(w store.PartWriter, e *store.Element) {
 	w.Word(uint64(deadlineOf(e)))
 }
 
-// readListpack reads a listpack of fields and values. If packed.Plain accepts it, it is emitted as a single element.
+// readListpack reads a listpack of fields and values. A listpack that can be stored as it is (see packed.Plain) is
+// passed to add whole, as a single element.
 func readListpack(r store.PartReader, add func(store.Element) error) error {
 	b, err := r.Text()
 	if err != nil {

@@ -26,7 +26,8 @@ const (
 	DeadlineMax = block.DeadlineMax
 )
 
-// rootBytes is the length of a body that refers to a table. No block is as short as that.
+// rootBytes is the length of a big hash's body, which only refers to its hash table. The body of a small hash, a packed
+// block, is never that short.
 const rootBytes = 5
 
 // Hash is a view of a value. The view, and every slice taken from it, is valid until the value next changes.
@@ -59,8 +60,8 @@ func (h *Hash) setRoot(r mem.Ref) {
 // block returns the block of a small hash.
 func (h *Hash) block() block.Block { return block.At(h.Arena, h.Body, block.Pairs) }
 
-// Dense returns the hash's block, if it is a single dense block. The caller can read that with a cursor, which unlike
-// Each does not allocate.
+// Dense returns the hash's block, if it is a single block that stores integers in binary. The caller can read that with
+// a cursor, which unlike Each does not allocate.
 func (h Hash) Dense() (k block.Block, ok bool) {
 	if len(h.Body) <= rootBytes {
 		return k, false
