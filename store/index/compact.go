@@ -3,8 +3,8 @@ package index
 // SlotBytes is the size of one slot of a bucket: a reference and a tag.
 const SlotBytes = 6
 
-// Compact calls mem.Arena.Move on the overflow buckets of the n buckets from cursor on. It returns the next cursor, or
-// zero at the end.
+// Compact defragments the overflow buckets of the n buckets from cursor on, with mem.Arena.Move. It returns the next
+// cursor, or zero at the end.
 func (ix Index) Compact(cursor uint64, n int) (next uint64) {
 	if ix.count == 0 {
 		return 0

@@ -208,8 +208,8 @@ func (ix Index) Delete(hash uint64, r mem.Ref) bool {
 	return true
 }
 
-// fill closes the hole at the given slot with the final entry of the chain whose head is passed as last. It frees the
-// chain's final bucket if that becomes empty.
+// fill fills the empty slot of the bucket hole with the final entry of its chain. The caller passes the chain's first
+// bucket as last. fill frees the chain's final bucket if that becomes empty.
 func (ix Index) fill(last, hole *bucket, slot int) {
 	var parent *bucket
 	for last.linked() {

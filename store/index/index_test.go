@@ -239,8 +239,8 @@ func TestScanGuarantee(t *testing.T) {
 	}
 }
 
-// TestGatherGuarantee walks while the table grows and shrinks a lot. Entries that stay must be gathered exactly once,
-// transient ones at most once per insertion, and none that the cursor has already passed.
+// TestGatherGuarantee iterates with Gather while the table grows and shrinks a lot. Entries that stay must be returned
+// exactly once, and transient ones at most once per insertion. No entry may be returned once the cursor has passed it.
 func TestGatherGuarantee(t *testing.T) {
 	for seed := range uint64(30) {
 		x := newTable(t, 1<<(seed%3*2))

@@ -41,7 +41,7 @@ type Partitioned struct {
 	// drained is how many partitions Drain has emptied so far.
 	drained int
 
-	// hidden is the set of partitions given to Hide, or nil.
+	// hidden is the set of partitions that scans and random picks skip, or nil; see Hide.
 	hidden *slot.Set
 	// shown is like sizes, but counts hidden partitions as empty. It is nil if none are hidden.
 	shown sizes

@@ -68,7 +68,7 @@ func (ix Index) Check() error {
 	return nil
 }
 
-// Stats returns the shape of all partitions together; see Index.
+// Stats returns the combined hash table statistics of all partitions; see [Index.Stats].
 func (x *Partitioned) Stats(walk bool) Stats {
 	var all Stats
 	for i := range x.states {
