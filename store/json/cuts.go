@@ -12,7 +12,7 @@ import (
 // touches, which the cut reads in place of the node. Removed subtrees stay in the arena until the cuts have ended
 // (store.Edit.Drop).
 type cuts struct {
-	// root is a copy of the document's current body, if that is a tree handle.
+	// root is a copy of the document's current body, if that is the handle of a tree of nodes (as in a large document).
 	root [handleBytes]byte
 	save func(cut int, e *store.Element)
 	each [store.CutsMax]cut
@@ -20,12 +20,12 @@ type cuts struct {
 
 type cut struct {
 	root [handleBytes]byte
-	// kept maps each node changed since the cut began to its old content, and each node created since then to nil. The map
-	// is nil unless the cut is running.
+	// kept maps each node changed since the snapshot cut began to its old content, and each node created since then to
+	// nil. The map is nil unless the cut is running.
 	kept map[mem.Ref]*keptNode
 	// at is the walk cursor: the index of the next element.
 	at int
-	// copied is the memory that kept takes, in bytes.
+	// copied is the memory that the node copies in kept take, in bytes.
 	copied int
 	printer
 }
@@ -35,13 +35,15 @@ type keptNode struct {
 	items []byte
 }
 
-// valuesPerElement is how many values are printed in the time that other kinds take for an element.
+// valuesPerElement is how many JSON values are printed in the time that a snapshot takes for one element of another
+// data type.
 const valuesPerElement = 4
 
 // keptOverhead is the approximate size of an entry of cut.kept, excluding the node's items.
 const keptOverhead = 64
 
-// Follow implements store.Piecewise. It returns nil for a document that is not a tree, which is emitted whole.
+// Follow implements store.Piecewise, so that snapshots can emit a large document piece by piece. It returns nil for a
+// document that is not stored as a tree, which is emitted whole.
 func (Kind) Follow(v store.Value, save func(cut int, e *store.Element)) store.Cuts {
 	if !hasTree(v) {
 		return nil
@@ -49,10 +51,10 @@ func (Kind) Follow(v store.Value, save func(cut int, e *store.Element)) store.Cu
 	return &cuts{root: [handleBytes]byte(v.Body), save: save}
 }
 
-// Begin begins a cut.
+// Begin starts snapshot cut i of the document, from its current root.
 func (c *cuts) Begin(i int) { c.each[i] = cut{root: c.root, kept: map[mem.Ref]*keptNode{}} }
 
-// Running reports whether a cut has more to write.
+// Running reports whether snapshot cut i has more of the document to write.
 func (c *cuts) Running(i int) bool { return c.each[i].kept != nil }
 
 // Copied implements store.Copying.
@@ -63,10 +65,10 @@ func (c *cuts) Copied() (n int) {
 	return n
 }
 
-// Abort ends a cut.
+// Abort ends snapshot cut i, and drops the node copies kept for it.
 func (c *cuts) Abort(i int) { c.each[i] = cut{} }
 
-// Walk emits the next piece of text.
+// Walk emits the next piece of the document's text for snapshot cut i.
 func (c *cuts) Walk(v store.Value, i, n int) (more bool) {
 	k := &c.each[i]
 	k.text = k.text[:0]
@@ -80,7 +82,8 @@ func (c *cuts) Walk(v store.Value, i, n int) (more bool) {
 	return c.Running(i)
 }
 
-// keep saves a copy of a node that is about to be changed or freed, for each running cut that needs it.
+// keep saves a copy of a node that is about to be changed or freed, for each running snapshot that needs the old
+// content.
 func (c *cuts) keep(r mem.Ref, n *node, items []byte) {
 	var old *keptNode
 	for i := range c.each {
@@ -94,7 +97,7 @@ func (c *cuts) keep(r mem.Ref, n *node, items []byte) {
 	}
 }
 
-// made records that r is a new node, so that keep does not copy it for the running cuts.
+// made records that r is a new node, so that keep does not copy it for the running snapshots.
 func (c *cuts) made(r mem.Ref) {
 	for i := range c.each {
 		if _, known := c.each[i].kept[r]; c.Running(i) && !known {

@@ -145,7 +145,8 @@ func (e *Editor) begin(ed *store.Edit) []byte {
 	return v.Body
 }
 
-// finish ends a change: it stores root as the new body, unless root is nil, and adds the document to the totals again.
+// finish ends a change: it stores root as the document's new contents, unless root is nil, and counts the document in
+// the INFO totals again.
 func (e *Editor) finish(body, root []byte) {
 	if root != nil {
 		root = e.storedForm(root)
@@ -262,7 +263,8 @@ func (e *Editor) splice(handle []byte, c *change) []byte {
 	return e.handle(Array, e.replace(&p, Array, gone, e.itemsOf(Array, c.data)), 0)
 }
 
-// storedForm returns v as it is to be stored: unchanged or, if it is oversized, as the handle of a new tree.
+// storedForm returns v as it is to be stored. That is v itself, unless v is oversized: then it moves v into a new tree,
+// and returns the tree's handle.
 func (e *Editor) storedForm(v []byte) []byte {
 	if !oversized(v) {
 		return v
@@ -278,7 +280,7 @@ func (e *Editor) storedForm(v []byte) []byte {
 	return e.indexed(e.handle(typ, root, 0))
 }
 
-// itemsOf turns the content of a packed container into the items of leaves.
+// itemsOf converts the content of a packed array or object into the item format that a tree's leaves use.
 func (e *Editor) itemsOf(typ Type, content []byte) []byte {
 	start := len(e.buf)
 	for serial := uint64(0); len(content) > 0; serial++ {
@@ -297,7 +299,8 @@ func (e *Editor) itemsOf(typ Type, content []byte) []byte {
 	return e.buf[start:]
 }
 
-// indexed builds an object's name index, if it has none and has grown to more than one leaf. It returns handle.
+// indexed builds an object's index of member names, if it has none and its tree has grown to more than one leaf. It
+// returns handle.
 func (e *Editor) indexed(handle []byte) []byte {
 	if root, _ := e.read(rootOf(handle)); typeOf(handle) != Object || indexOf(handle) != 0 || root.height == 0 {
 		return handle

@@ -66,7 +66,7 @@ func readText(r *store.ModuleReader, text []byte, add func(store.Element) error)
 	return eachPart(store.Element{Tag: elementRoot}, doc.b, 0, add)
 }
 
-// The type codes of nodesForm.
+// The type codes in the RDB encoding of RedisJSON 1; see nodesForm.
 const (
 	codeNull = 1 << iota
 	codeString

@@ -12,7 +12,8 @@ import (
 // handle.
 type Kind struct{}
 
-// partEncoding marks a subtree that was removed from a document and waits to be freed. Documents are store.Raw.
+// partEncoding is the encoding that marks a subtree that was removed from a document and waits to be freed. It only has
+// to differ from store.Raw, the encoding of whole documents.
 const partEncoding = store.Quicklist
 
 // Type is store.JSON.
@@ -60,7 +61,7 @@ func eachTree(typ Type, n *node, items []byte, f func(handle []byte) bool) bool 
 	return true
 }
 
-// nodeCost is the cost of freeing or moving one node, in elements of a step's budget.
+// nodeCost is how many elements one node counts as, in the work budget of a step that frees or compacts a value.
 const nodeCost = 16
 
 // dying replaces a root node's count once Free has begun on its tree, so that the totals are adjusted only once.
@@ -85,7 +86,7 @@ func (Kind) Free(v store.Value, n int) (more bool) {
 	if f.tree(v.Body) {
 		return false
 	}
-	root.bytes -= used - v.Arena.Used() // The root's other totals are never read again.
+	root.bytes -= used - v.Arena.Used() // The root's other totals are not updated, as they are never read again.
 	return true
 }
 
@@ -133,7 +134,7 @@ func (f *freeing) node(typ Type, r mem.Ref) bool {
 	return true
 }
 
-// Copy copies the trees.
+// Copy gives v its own copy of the document's trees, which hold its large strings, arrays and objects.
 func (Kind) Copy(v store.Value) {
 	if hasTree(v) {
 		trees{env: v.Env}.copyTree(v.Body)
@@ -164,8 +165,9 @@ func (t trees) copyNode(typ Type, r mem.Ref) mem.Ref {
 	return r
 }
 
-// Compact moves tree nodes, but not name indexes. The cursor counts the bytes of the nodes passed, in traversal order.
-// Nothing moves while a cut is running, because cuts identify nodes by address.
+// Compact moves tree nodes, but not the objects' name indexes. The cursor (at, next) counts the bytes of the nodes
+// passed, in traversal order. Nothing moves while a snapshot is in progress, because snapshots identify nodes by
+// address.
 func (Kind) Compact(v store.Value, at uint64, n int) (next uint64) {
 	if !hasTree(v) || v.Cuts != nil {
 		return 0
@@ -229,8 +231,8 @@ func (Kind) Digest(v store.Value, d *store.Digest) {
 	d.XorDigest(&all)
 }
 
-// digestValue XORs the hashes of v and its descendants into all. If v is a member, its name is already mixed into
-// sequence.
+// digestValue XORs the hashes of v and its descendants into the digest all. sequence is the starting state for v's
+// hash: if v is an object's member, it already includes the member's name.
 func digestValue(all *store.Digest, sequence store.Digest, v Value) {
 	var text []byte
 	switch v.Type() {

@@ -91,7 +91,7 @@ func generateText(r *rand.Rand) string {
 	return strings.Repeat(unit, r.IntN([]int{4, 4, 4, 4, 4, 4, 80, 400}[r.IntN(8)]))
 }
 
-// pick descends to a random value, and returns it with its parent and its trail.
+// pick descends to a random value, and returns it with its parent and its path from the root.
 func (m *model) pick(r *rand.Rand) (parent, at *model, trail Trail) {
 	for at = m; len(at.children) > 0 && r.IntN(3) > 0; {
 		i := r.IntN(len(at.children))
@@ -144,7 +144,7 @@ func (m *model) change(e *Editor, ed *store.Edit, r *rand.Rand, size int) {
 	}
 }
 
-// elements appends the elements that a walk must emit for m. e has the Tag, Key and Num for the first one.
+// elements appends the elements that Kind.Walk must emit for m. e has the Tag, Key and Num for the first one.
 func (m *model) elements(list []store.Element, e store.Element, depth int64) []store.Element {
 	long := m.typ == String && len(m.text) > packedMax
 	switch {

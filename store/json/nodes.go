@@ -17,7 +17,7 @@ func (e *Editor) alloc(n node) (mem.Ref, []byte) {
 	return r, a.Bytes(r, nodeBytes+n.size)[nodeBytes:]
 }
 
-// open returns a node for modification, first saving a copy for the running cuts.
+// open returns a node for modification, first saving a copy for the snapshots (cuts) in progress.
 func (e *Editor) open(r mem.Ref) (*node, []byte) {
 	n, items := e.read(r)
 	if e.cuts != nil {
@@ -32,8 +32,8 @@ func (e *Editor) free(r mem.Ref) {
 	e.env.Arena.Free(r, nodeBytes+n.size)
 }
 
-// replace replaces the leaf bytes that p selects with items, and returns the tree's root. gone holds the totals of the
-// replaced items.
+// replace puts items in place of the bytes that p selects in a leaf, and returns the tree's root. gone holds the count
+// and sizes of the items that are replaced.
 func (e *Editor) replace(p *itemPath, typ Type, gone node, items []byte) mem.Ref {
 	come := e.sum(typ, 0, items)
 	leaf, old := e.open(p.leaf)

@@ -80,7 +80,8 @@ func splitSerial(b []byte) (serial int, rest []byte) {
 // item is an element or member in a leaf.
 type item struct {
 	serial int
-	// name and value are packed, with their tags; value may be a handle.
+	// name and value are in the packed encoding, including their type tags. value may instead be a handle, which refers to
+	// a nested tree.
 	name, value []byte
 }
 
@@ -94,7 +95,7 @@ func (it *item) next(typ Type, run []byte) (rest []byte) {
 	return run
 }
 
-// trees reads the trees of a document: as they are now or, if kept is set, as they were when a cut began.
+// trees reads the trees of a document: as they are now or, if kept is set, as they were when a snapshot began.
 type trees struct {
 	env  *store.Env
 	kept map[mem.Ref]*keptNode
@@ -189,7 +190,7 @@ func (t trees) find(p *itemPath, typ Type, root mem.Ref, key int) (value []byte)
 	})
 }
 
-// findMember is find by name.
+// findMember is like [trees.find], but looks up an object's member by its name.
 func (t trees) findMember(p *itemPath, handle, name []byte) (value []byte) {
 	if indexOf(handle) == 0 { // An object without an index has only one leaf.
 		items, _ := t.descend(p, Object, rootOf(handle), end)

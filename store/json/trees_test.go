@@ -48,7 +48,8 @@ func put(st *store.Store, text string) {
 
 func entry(st *store.Store) store.Entry { return st.DB(0).Find(key, st.Hash(key)) }
 
-// nodes builds a payload of encoding version 0 from parts, without its footer.
+// nodes builds a DUMP payload, without its footer, of a JSON value in the module's encoding version 0. Each part is an
+// int, a float64 or a string.
 func nodes(parts ...any) []byte {
 	b := binary.BigEndian.AppendUint64([]byte{store.ModuleCode, 0x81}, uint64(nodesForm.Module))
 	for _, part := range parts {
@@ -89,7 +90,8 @@ func shapes(r *rand.Rand) map[string]*model {
 	}
 }
 
-// Large documents of each shape are changed while a cut runs, then copied element by element and through a file.
+// TestLargeDocuments changes large documents of each shape while a snapshot of them runs. It then copies them element
+// by element, and through a file.
 func TestLargeDocuments(t *testing.T) {
 	for name, m := range shapes(rand.New(rand.NewPCG(1, 0))) {
 		t.Run(name, func(t *testing.T) {
@@ -154,7 +156,8 @@ func expectCopies(t *testing.T, en store.Entry, want string) {
 	}
 }
 
-// A cut keeps a copy of each node that an edit rewrites, so the size of those copies measures the edit.
+// TestAnEditRewritesLittle checks that an edit of a large document rewrites few tree nodes. A running snapshot keeps a
+// copy of each rewritten node, so the size of those copies measures the edit.
 func TestAnEditRewritesLittle(t *testing.T) {
 	for name, m := range shapes(rand.New(rand.NewPCG(1, 0))) {
 		st, r := newStore(t), rand.New(rand.NewPCG(3, 0))

@@ -16,7 +16,7 @@ const (
 	elementItems         // Value is packed array elements.
 	elementMember        // Key is a member's name, and Value its packed value.
 	elementBytes         // Value is more bytes of a string.
-	elementText          // Value is the next piece of the document's JSON text; only cuts emit this tag.
+	elementText          // Value is the next piece of the document's JSON text; only snapshots emit this tag.
 )
 
 // pieceBytes is how many bytes of a long string go into one element, and pieceCost is what that element costs in a
@@ -136,8 +136,8 @@ func (w *walker) pieces(root mem.Ref, depth int) {
 	}
 }
 
-// eachPart emits a packed value of any size as a few elements, none of them oversized. e has the Tag, Key and Num for
-// the first one.
+// eachPart emits a JSON value in packed (single byte string) form as a few elements, none of them oversized. e supplies
+// the Tag, Key and Num of the first element.
 func eachPart(e store.Element, v []byte, depth int, add func(store.Element) error) error {
 	e.Value = v
 	if !oversized(v) {
@@ -174,7 +174,8 @@ func eachPart(e store.Element, v []byte, depth int, add func(store.Element) erro
 var (
 	errMisplaced = errors.New("a part of a JSON document belongs nowhere")
 
-	// lastSteps is a ready-made trail of steps to the last item, long enough for the depth of most elements.
+	// lastSteps is a preallocated Trail that descends into the last item at every level. It is long enough for the depth
+	// of most elements.
 	lastSteps = slices.Repeat(Trail{{Index: last}}, 128)
 )
 

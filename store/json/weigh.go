@@ -2,7 +2,8 @@ package json
 
 import "valkey/store/mem"
 
-// weigh returns the totals of a value: from the root node for a tree, and by scanning it for a packed value.
+// weigh returns a value's element count, text length and memory use. It reads them from the root node for a tree, and
+// scans a packed value.
 func (t trees) weigh(v []byte) weight {
 	if !isTree(v) {
 		return weighPacked(v)
@@ -19,7 +20,8 @@ func (t trees) weigh(v []byte) weight {
 	return w
 }
 
-// elements returns weigh(v).elements without reading the name index, of which cuts keep no old copy.
+// elements returns weigh(v).elements without reading an object's index of member names, of which running snapshots keep
+// no old copy.
 func (t trees) elements(v []byte) int {
 	if !isTree(v) {
 		return weighPacked(v).elements

@@ -120,7 +120,7 @@ func (c *compiler) selector() error {
 		return c.bareMember()
 	}
 	c.takeDot()
-	if c.take("[?") { // A wildcard before a filter adds no step, apart from requiring an array.
+	if c.take("[?") { // In "*[?...]", the wildcard only checks that the value is an array.
 		c.add(step{op: opArray, err: ErrSyntax})
 		return c.filter()
 	}

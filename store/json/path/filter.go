@@ -7,7 +7,7 @@ import (
 	"valkey/store/json"
 )
 
-// test is a node of a filter's expression in valkey-json's reading. Path.tests holds them in text order.
+// test is a node of a filter's expression, as parsed by valkey-json's rules. Path.tests holds the nodes in text order.
 type test struct {
 	kind testKind
 	// first and next are the indexes in Path.tests of this node's first child and next sibling, or none.
@@ -349,7 +349,7 @@ func (f *Finder) accepts(t *test, v json.Value) bool {
 	return ok && t.accepts&(less<<(order+1)) != 0
 }
 
-// applicable returns an error if the test at index at cannot be applied to v.
+// applicable returns an error if the filter condition Path.tests[at] cannot be applied to v.
 func (f *Finder) applicable(at int, v json.Value) error {
 	t := &f.path.tests[at]
 	switch {

@@ -93,7 +93,8 @@ func (f *Finder) FindFor(purpose Purpose, p *Path, doc json.Value) ([]json.Value
 		}
 		f.operands = append(f.operands, o)
 	}
-	if p.reading == AsRedis && purpose == ToSet && !p.IsStatic() { // In RedisJSON, only a static path can add a member.
+	// In RedisJSON, only a path of single names and indexes can add a member.
+	if p.reading == AsRedis && purpose == ToSet && !p.IsStatic() {
 		purpose = ToChange
 	}
 	err := f.search(purpose, p)
@@ -143,8 +144,8 @@ func (f *Finder) search(purpose Purpose, p *Path) error {
 	return err
 }
 
-// again records that v has reached step at, and reports whether it had before. Skipping such repeats also keeps several
-// recursive descents from taking exponential time.
+// again records that the search has reached v at path step number at, and reports whether that has happened before.
+// Skipping such repeats also keeps several recursive descents from taking exponential time.
 func (f *Finder) again(v json.Value, at int) bool {
 	if f.seen == nil {
 		return false
@@ -283,7 +284,8 @@ func fromEnd(i int, array json.Value) int {
 	return i
 }
 
-// position resolves a possibly negative array index. RedisJSON's reading clamps it to the first element.
+// position resolves a possibly negative array index. Under RedisJSON's rules, an index before the start selects the
+// first element.
 func (f *Finder) position(i int, array json.Value) int {
 	if f.path.reading == AsRedis {
 		return max(fromEnd(i, array), 0)
@@ -303,8 +305,8 @@ func (f *Finder) element(v json.Value, i, at int) error {
 	return f.enter(json.Step{Index: i}, element, at+1)
 }
 
-// elements visits a union of indexes, the only branching step that valkey-json ends on any error. A missing element is
-// skipped, unless the array is empty.
+// elements visits a union of indexes, such as [0,2]. Of the steps that select several values, this is the only one that
+// valkey-json aborts on any error. A missing element is skipped, unless the array is empty.
 func (f *Finder) elements(v json.Value, indexes []int, at int) error {
 	for _, i := range indexes {
 		i = f.position(i, v)

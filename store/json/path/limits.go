@@ -12,8 +12,8 @@ const (
 	// patternClassesMax limits the uses of \d, \s, \w and their negations in one regular expression. Each takes up to 16
 	// KB.
 	patternClassesMax = 256
-	// A search in RedisJSON's reading may take workFree steps and comparisons, or workPerByte for each byte of the
-	// document if that is more.
+	// Evaluating a path with RedisJSON's semantics may take workFree steps and comparisons, or workPerByte for each byte
+	// of the document if that is more.
 	workFree    = 1 << 24
 	workPerByte = 256
 

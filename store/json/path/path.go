@@ -24,7 +24,7 @@ type Path struct {
 	steps   []step
 	reading Reading
 	legacy  bool
-	// unusual says that the text has a spelling which valkey-json refuses or interprets differently.
+	// unusual says that the path's text uses syntax that valkey-json refuses or interprets differently.
 	unusual bool
 	err     error
 
@@ -38,7 +38,7 @@ type Path struct {
 	indexes    []int
 	tests      []test
 	predicates []predicate
-	// operands are the paths from the root that filters compare with.
+	// operands are the paths, starting at the document's root, that occur as operands of comparisons in filters.
 	operands []*Path
 	literals json.Parser
 }
@@ -53,12 +53,12 @@ const (
 	opSlice                    // selects the slice from:to:stride
 	opAll
 	opDescend
-	opFilter // filters by tests[from], in valkey-json's reading
+	opFilter // filters by tests[from], with valkey-json's semantics
 	opArray  // fails with err unless the value is an array
 	opRoot   // fails unless the value is the root
 	opFail   // fails with err
-	// opSelect filters by predicates[from], in RedisJSON's reading. The steps of its terms follow it, and the path
-	// continues at steps[to].
+	// opSelect filters by predicates[from], with RedisJSON's semantics. The steps of the filter's terms follow it, and the
+	// path continues at steps[to].
 	opSelect
 	opYield // ends the path of a filter's term, and collects the value
 )
@@ -72,10 +72,10 @@ type step struct {
 // Reading selects how a path is interpreted: as valkey-json or as RedisJSON does.
 type Reading uint8
 
-// The readings.
+// The ways to interpret a path.
 const (
 	AsValkey Reading = iota
-	AsRedis          // See redis.go.
+	AsRedis          // as RedisJSON does; see redis.go
 )
 
 // Compile compiles a path.
@@ -124,7 +124,8 @@ func (p *Path) Legacy() bool { return p.legacy }
 // AsJSONPath makes a legacy path behave as JSONPath does.
 func (p *Path) AsJSONPath() { p.legacy = false }
 
-// IsLegacy reports whether a text is a path of the legacy dialect. To RedisJSON, "$ref" is the name of a member.
+// IsLegacy reports whether text is a path of the legacy dialect, rather than a JSONPath. RedisJSON takes "$ref" for a
+// legacy path that names a member.
 func (r Reading) IsLegacy(text []byte) bool {
 	if len(text) == 0 || text[0] != '$' {
 		return true
@@ -137,12 +138,12 @@ func (p *Path) IsStatic() bool {
 	return !slices.ContainsFunc(p.steps, func(s step) bool { return s.op != opMember && s.op != opIndex })
 }
 
-// IsPlain reports whether the path selects the same value in both readings, whatever the document.
+// IsPlain reports whether valkey-json and RedisJSON select the same value with the path, whatever the document.
 func (p *Path) IsPlain() bool {
 	return !p.unusual && p.IsStatic() && !slices.ContainsFunc(p.steps, func(s step) bool { return s.from < 0 })
 }
 
-// AppendTrail appends trail as a path of bracketed names and indexes, which means the same in both readings.
+// AppendTrail appends trail as a path of bracketed names and indexes, which valkey-json and RedisJSON interpret alike.
 func AppendTrail(b []byte, trail json.Trail) []byte {
 	b = append(b, '$')
 	for _, s := range trail {

@@ -25,7 +25,7 @@ func TestLimits(t *testing.T) {
 		err   error
 	}{
 		{func(n int) string { return "$." + strings.Repeat("a", n-2) }, BytesMax, ErrLong},
-		// 10²⁰ routes to the value
+		// Each ..[0] multiplies the routes to the innermost value, here to some 10²⁰.
 		{func(n int) string { return "$" + strings.Repeat("..[0]", n) }, descentsMax, errDescents},
 		{func(n int) string { return "$[0" + strings.Repeat(",0", n-1) + "]" }, repeatsMax, errRepeats},
 		{func(n int) string {
@@ -40,7 +40,8 @@ func TestLimits(t *testing.T) {
 	}
 }
 
-// FuzzFind checks that each trail leads to its hit, and that a search for a change finds each value only once.
+// FuzzFind checks that the location (json.Trail) of each match leads to the matched value, and that a search for values
+// to modify finds each only once.
 func FuzzFind(f *testing.F) {
 	for _, text := range []string{
 		`$..a[0,-1]['a',"b"]`, `a[1:-1:2].*`, `$.a[?(@.a<$.b[0]||('x'==@['b'][0]&&@.a[?(@>=1)]))]..*`, `.*[?(@.a)]$a`,

@@ -44,7 +44,8 @@ func complement(class string) string {
 	return b.String()
 }
 
-// compilePattern compiles source. The error is fatal for unsupported syntax, and non-fatal for an invalid expression.
+// compilePattern compiles source. Unsupported syntax gives an error that ends the whole path search (see IsFatal); an
+// invalid expression gives one that does not.
 func compilePattern(source string) (*pattern, error) {
 	var t translation
 	for t.rest = source; t.rest != ""; {

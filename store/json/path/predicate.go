@@ -2,7 +2,7 @@ package path
 
 import "valkey/store/json"
 
-// predicate is a node of a filter in RedisJSON's reading.
+// predicate is a node of a JSONPath filter expression, as RedisJSON interprets it.
 type predicate struct {
 	kind    predicateKind
 	negated bool
@@ -129,8 +129,9 @@ func (f *Finder) yield(v json.Value) error {
 	return nil
 }
 
-// affords adds work to the search's total, and reports whether that is within the limit for RedisJSON's reading. That
-// reading visits a value as often as the path leads to it, so nested filters and descents could take exponential time.
+// affords adds work to the search's total, and reports whether that is within the limit for paths interpreted as in
+// RedisJSON. RedisJSON visits a value as often as the path leads to it, so nested filters and descents could take
+// exponential time.
 func (f *Finder) affords(work int) bool {
 	f.work += work
 	return f.work <= workFree || f.work <= workPerByte*f.document.Bytes()
@@ -158,7 +159,7 @@ func (p *predicate) relates(a, b json.Value) (bool, error) {
 	return stored.matches(a.Text(new([]byte)))
 }
 
-// sameValue is like json.Equal, but both values may be stored in a document.
+// sameValue is like json.Equal, but does not require either value to come from a Parser.
 func sameValue(a, b json.Value) bool {
 	switch {
 	case !a.Type().Container():
