@@ -12,20 +12,21 @@ import (
 	"valkey/store/lists"
 )
 
-// stalled is a store with a cut that is never stepped, as when a snapshot's reader has stopped reading.
+// stalled is a store with a snapshot in progress that never advances, as when the snapshot's reader has stopped
+// reading.
 type stalled struct {
 	*store.Store
 	t *testing.T
-	// elements counts the elements that the cut has emitted; a string counts as one.
+	// elements counts the elements that the snapshot has emitted; a string counts as one.
 	elements int
-	// peak is the maximum so far, in bytes, of the active pages plus the cut's copies.
+	// peak is the maximum so far, in bytes, of the active pages plus the copies made for the snapshot.
 	peak int
 }
 
 func (s *stalled) Element(*store.Element) { s.elements++ }
 func (s *stalled) End()                   {}
 
-// done records the peak, and does the background work that follows a command.
+// done updates the peak memory use, and does the background work that follows a command.
 func (s *stalled) done() {
 	s.peak = max(s.peak, s.Memory().Active+s.Copied())
 	s.KeepPace()
@@ -71,8 +72,8 @@ func (s *stalled) remove(key string) {
 
 var text = bytes.Repeat([]byte("t"), 500)
 
-// TestStalledCutHoldsLittle replaces all data in several ways while a cut stands still. The old data must not stay in
-// memory beside the new.
+// TestStalledCutHoldsLittle replaces all data in several ways while a snapshot makes no progress. The old data must not
+// stay in memory beside the new.
 func TestStalledCutHoldsLittle(t *testing.T) {
 	const total = 24 << 20
 	small := func(s *stalled) { s.set("old", total/330, 300) }
