@@ -1,6 +1,6 @@
-// Package kindtest checks a store.Kind against the contract of package store: a model test with running cuts, round
-// trips of every form, corruption of every byte, incremental freeing and walking, and equal digests for equal values.
-// To test a type, fill in a Subject and call Run.
+// Package kindtest checks a store.Kind (the implementation of a value type) against the contract of package store: a
+// model test with snapshots in progress, round trips of every RDB encoding, corruption of every byte, incremental
+// freeing and walking, and equal digests for equal values. To test a type, fill in a Subject and call Run.
 package kindtest
 
 import (
@@ -167,7 +167,7 @@ func (s Subject) fill(st *store.Store, key []byte, n int) store.Entry {
 	return ed.End()
 }
 
-// forms writes values and reads them back: they and their digests must be equal.
+// forms serializes values as DUMP payloads and reads them back. Each copy must have the original's elements and digest.
 func (s Subject) forms(t *testing.T) {
 	from, to := newStore(t, s.Kind), newStore(t, s.Kind)
 	for _, e := range s.grown(from) {

@@ -62,7 +62,7 @@ func (l *Library) called(what string, at store.KeyRef) {
 // ID implements store.OpaqueType.
 func (l *Library) ID() store.ModuleID { return store.NewModuleID(l.Name, l.Version) }
 
-// Save implements store.OpaqueType. It writes a part of each kind.
+// Save implements store.OpaqueType. It writes an integer, a float, a double and the text, to exercise each encoding.
 func (l *Library) Save(w store.ModuleWriter, at store.KeyRef, p store.Pointer) error {
 	l.called("save", at)
 	if l.Text(p) == NoSave {

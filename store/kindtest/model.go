@@ -27,7 +27,7 @@ type record struct {
 	at int64
 }
 
-// world is the databases of the model.
+// world is the reference model: the expected contents of each database.
 type world [databases]map[string]record
 
 func newWorld() (w world) {
@@ -51,10 +51,10 @@ func (w *world) len() (n int) {
 	return n
 }
 
-// model runs random operations on keys while cuts are in progress. Each cut must emit the data as it was when the cut
-// began: whole, or in pieces if the kind supports that.
+// model runs random operations on keys while point-in-time walks ([store.Store.Cut]) are in progress. Each walk must
+// emit the data as it was when the walk began: whole, or in pieces if the value's kind supports that.
 func (s Subject) model(t *testing.T) {
-	moved := uint64(0) // allocations that compaction has moved during cuts
+	moved := uint64(0) // allocations that compaction has moved during walks
 	for seed := range uint64(seeds) {
 		r := rand.New(rand.NewPCG(seed, 0))
 		st := newStore(t, s.Kind)
@@ -63,7 +63,7 @@ func (s Subject) model(t *testing.T) {
 		var cuts []*cutting
 		for range steps {
 			s.step(t, st, &now, r)
-			if seed%2 == 1 { // Without KeepPace, the other seeds keep values open in cuts for longer.
+			if seed%2 == 1 { // The even seeds skip KeepPace, so that the walks take longer to emit each value.
 				st.KeepPace()
 			}
 			switch n := r.IntN(16); {
@@ -193,7 +193,7 @@ func (s Subject) step(t *testing.T, st *store.Store, now *world, r *rand.Rand) {
 	}
 }
 
-// cutting is a running cut, with the model of the keys that it has yet to emit.
+// cutting is a point-in-time walk ([store.Store.Cut]) in progress, with the model of the keys that it has yet to emit.
 type cutting struct {
 	Subject
 	t *testing.T
@@ -212,7 +212,7 @@ func (s Subject) cut(t *testing.T, st, to *store.Store, left world) *cutting {
 		}
 	})
 	if err != nil {
-		return nil // Aborted cuts still occupy the remaining mark bits.
+		return nil // No further walk can start yet: aborted ones still occupy the entries' spare mark bits.
 	}
 	c.cut.Pieces = func(db int, e store.Entry) store.Sink {
 		want, _ := c.take(db, e)
@@ -243,8 +243,8 @@ func (c *cutting) step(n int) (more bool) {
 	return false
 }
 
-// arriving is the Sink for a value that a cut emits in pieces. It serializes them as an RDB file, which End loads back
-// and checks.
+// arriving is the Sink for a value that a point-in-time walk ([store.Store.Cut]) emits in pieces. It serializes the
+// pieces as an RDB file, which End loads back and checks.
 type arriving struct {
 	c     *cutting
 	key   string
@@ -277,7 +277,8 @@ func (a *arriving) End() {
 	db.Remove(e)
 }
 
-// pieces makes a cut emit a big value in pieces, and checks that each step stays within its budget.
+// pieces makes a point-in-time walk ([store.Store.Cut]) emit a big value in pieces, and checks that each step stays
+// within its budget.
 func (s Subject) pieces(t *testing.T) {
 	if _, ok := s.Kind.(store.Piecewise); !ok {
 		t.Skip("its values are emitted whole")

@@ -9,9 +9,9 @@ import (
 	"valkey/store/mem"
 )
 
-// Toy is a minimal kind for tests, with a small and a big encoding, two forms and piecewise cuts. Its value is a
-// sequence of strings. A short one lies in the body as lengths and bytes; a long one is a linked list of nodes in the
-// arena, with a root in the body. Its type is store.List.
+// Toy is a minimal [store.Kind] for tests. It has a small and a big encoding and two RDB forms, and snapshots can emit
+// it in pieces. Its value is a sequence of strings. A short value is stored in the entry's body as lengths and bytes; a
+// long one is a linked list of nodes in the arena, with its root in the body. Its type is store.List.
 type Toy struct{}
 
 const (
@@ -107,7 +107,7 @@ func (v toyValue) add(text []byte) {
 	v.setRoot(3, v.root(3)+mem.Cap(toyHead+len(text)))
 }
 
-// Copy copies the chain.
+// Copy duplicates the linked list of a long value.
 func (Toy) Copy(v store.Value) {
 	t := toyValue{v}
 	if !t.long() {
@@ -120,7 +120,7 @@ func (Toy) Copy(v store.Value) {
 	}
 }
 
-// Walk goes along the chain.
+// Walk emits up to n elements of a long value's linked list, or all of a short value.
 func (Toy) Walk(v store.Value, at uint64, n int, each func(store.Element)) uint64 {
 	t := toyValue{v}
 	if !t.long() {
@@ -200,7 +200,7 @@ func (Toy) Commands(key []byte, batch []store.Element, emit func(argv ...[]byte)
 // Compact leaves everything where it is.
 func (Toy) Compact(store.Value, uint64, int) (next uint64) { return 0 }
 
-// Check compares the chain with its root.
+// Check verifies that a long value's linked list has the element count and size that its root records.
 func (k Toy) Check(v store.Value) error {
 	t := toyValue{v}
 	n := 0
@@ -218,7 +218,7 @@ func (k Toy) Check(v store.Value) error {
 	return nil
 }
 
-// Forms has one form that is written, and an older one.
+// Forms returns two RDB encodings: the current one, and an older one that is only read.
 func (k Toy) Forms() []store.Form {
 	part := func(w store.PartWriter, e *store.Element) { w.Text(e.Key) }
 	return []store.Form{

@@ -2,8 +2,8 @@ package kindtest
 
 import "valkey/store"
 
-// toyCuts tracks the cuts through a long Toy value. Such a value changes only at its ends, so the nodes that a walk has
-// passed are always at the front, and those added after the cut began are at the back.
+// toyCuts tracks the snapshots that are walking a long Toy value. Such a value changes only at its ends, so the nodes
+// that a snapshot has emitted are always at the front, and those added after it began are at the back.
 type toyCuts struct {
 	save    func(cut int, e *store.Element)
 	running uint8
@@ -15,7 +15,7 @@ type toyWalk struct {
 	next int
 	// passed counts the nodes before next.
 	passed int
-	// fresh counts the nodes added since the cut began.
+	// fresh counts the nodes added since the snapshot began.
 	fresh int
 }
 
@@ -34,7 +34,7 @@ func (c *toyCuts) Begin(cut int) {
 
 func (c *toyCuts) Running(cut int) bool { return c.running>>cut&1 != 0 }
 
-// Abort ends the cut at once, as there are no marks to clear.
+// Abort ends snapshot number cut at once, as Toy nodes have no per-snapshot flags to clear.
 func (c *toyCuts) Abort(cut int) { c.running &^= 1 << cut }
 
 func (c *toyCuts) Walk(v store.Value, cut, n int) (more bool) {
@@ -53,7 +53,8 @@ func (c *toyCuts) Walk(v store.Value, cut, n int) (more bool) {
 	return c.Running(cut)
 }
 
-// removing must precede the removal of the first node, r. It emits the node to the cuts that still need it.
+// removing must be called before the first node, r, is removed. It emits the node to the running snapshots that still
+// need it.
 func (c *toyCuts) removing(v toyValue, r int) {
 	for cut := range c.walks {
 		switch w := &c.walks[cut]; {
