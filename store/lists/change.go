@@ -59,7 +59,8 @@ func becomeQuicklist(ed *store.Edit) {
 	binary.LittleEndian.PutUint16(v.Body[depthAt:], uint16(min(v.Limits.ListDepth, depthMax)))
 }
 
-// lengthen moves the elements of a short list from its body into a new spine. It does nothing to a long list.
+// lengthen moves the elements of a short list from the value's body into a new spine, the sequence of nodes that holds
+// a long list. It does nothing to a long list.
 func lengthen(ed *store.Edit) {
 	v := ed.Value()
 	if isLong(v) {
@@ -75,8 +76,8 @@ func lengthen(ed *store.Edit) {
 	setRoot(v, root)
 }
 
-// shorten moves a one-node list from its spine back into the body once it is down to half of shortMax. The margin keeps
-// it from switching back and forth.
+// shorten moves a one-node list from its spine (the sequence of nodes) back into the value's body once it is down to
+// half of shortMax. The margin keeps it from switching back and forth.
 func shorten(ed *store.Edit) {
 	v := ed.Value()
 	if !isLong(v) {
@@ -95,8 +96,8 @@ func shorten(ed *store.Edit) {
 	l.Drain(1)
 }
 
-// open replaces the bytes [from, to) of a listpack-encoded list's run with a gap of `by` bytes, which it returns for
-// the caller to fill. It adds count to the number of elements.
+// open replaces the bytes [from, to) of a listpack-encoded list's packed elements with a gap of `by` bytes, which it
+// returns for the caller to fill. It adds count to the number of elements.
 func open(ed *store.Edit, from, to, by, count int) []byte {
 	v := ed.Value()
 	run, had := shortOf(v)
@@ -228,7 +229,8 @@ func Delete(ed *store.Edit, i, n int) {
 	shorten(ed)
 }
 
-// Pop passes the first or last element to emit, removes it, and then acts as Shrink. The list must not be empty.
+// Pop passes the first or last element to emit and removes it. Like [Shrink], it then converts a small enough quicklist
+// to a listpack. The list must not be empty.
 func Pop(ed *store.Edit, last bool, emit func(packed.Element)) {
 	v := ed.Value()
 	if v.Encoding == store.Quicklist {
@@ -261,7 +263,7 @@ func Remove(ed *store.Edit, i int, text []byte, n int, back bool) (removed int) 
 	if !ok {
 		return 0
 	}
-	open(ed, 0, 0, 0, 0) // This empty change saves the run for running cuts and makes it writable.
+	open(ed, 0, 0, 0, 0) // This no-op edit saves the listpack for running snapshots and makes it writable.
 	run, _ = listpack(ed.Value())
 	from, to, removed := want.Squeeze(run, first, n, back)
 	open(ed, from, to, 0, -removed)

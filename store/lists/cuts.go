@@ -17,7 +17,7 @@ type cuts struct {
 	orders [store.CutsMax]order
 }
 
-// order is one cut's state for emitting the nodes in order.
+// order is the state that one snapshot needs to emit the list's nodes in order.
 type order struct {
 	// next is the number of the next node to emit.
 	next int
@@ -27,11 +27,11 @@ type order struct {
 	copied int
 }
 
-// walkNodes is the cost of copying one node, in elements of a walk's budget.
+// walkNodes is the cost of copying one list node, counted in elements against the budget of a snapshot step.
 const walkNodes = 32
 
-// catchUp finishes a cut in the middle of a change once its copies exceed both 1/copiedParts of the list and copiedMin
-// bytes.
+// If the nodes copied for a snapshot exceed both 1/copiedParts of the list and copiedMin bytes, catchUp emits the rest
+// of the list to it, in the middle of the write.
 const (
 	copiedParts = 16
 	copiedMin   = 2 << 20
@@ -47,7 +47,7 @@ func (Kind) Follow(v store.Value, save func(cut int, e *store.Element)) store.Cu
 	return c
 }
 
-// take emits a node if it is the next in order, and otherwise keeps a copy for later.
+// take passes a list node to snapshot number cut if it is the next in order, and otherwise keeps a copy for later.
 func (c *cuts) take(cut int, p spine.Piece) {
 	o := &c.orders[cut]
 	if p.Number != o.next {
@@ -64,23 +64,24 @@ func (c *cuts) hand(cut int, node store.Element) {
 	c.orders[cut].next++
 }
 
-// Begin begins a cut.
+// Begin starts snapshot number cut of the list.
 func (c *cuts) Begin(cut int) {
 	c.Cuts.Begin(cut)
 	c.orders[cut] = order{kept: make(map[int]store.Element)}
 }
 
-// Running reports whether a cut has more to walk or to emit.
+// Running reports whether snapshot number cut still has nodes of the list to visit, or copied nodes to emit.
 func (c *cuts) Running(cut int) bool { return c.Cuts.Running(cut) || len(c.orders[cut].kept) > 0 }
 
-// Walk emits the next nodes.
+// Walk emits the list's next nodes to snapshot number cut.
 func (c *cuts) Walk(v store.Value, cut, n int) (more bool) {
 	l := spineOf(v)
 	c.walk(&l.Spine, cut, max(n/walkNodes, 1))
 	return c.Running(cut)
 }
 
-// catchUp finishes the cuts that have copied too much, so that a single LTRIM or LREM does not copy the whole list.
+// catchUp emits the rest of the list to each snapshot that holds too many copied nodes, so that a single LTRIM or LREM
+// does not copy the whole list.
 func (c *cuts) catchUp(s spine.Spine) {
 	for cut := range c.orders {
 		if n := c.orders[cut].copied; n > copiedMin && n > s.Bytes()/copiedParts {
@@ -102,7 +103,7 @@ func (c *cuts) walk(s *spine.Spine, cut, nodes int) {
 	}
 }
 
-// Abort stops emitting for the cut, and drops its copies.
+// Abort stops emitting for snapshot number cut, and drops the nodes that were copied for it.
 func (c *cuts) Abort(cut int) {
 	c.Cuts.Abort(cut)
 	clear(c.orders[cut].kept)

@@ -31,7 +31,7 @@ var forms = []store.Form{
 // Forms returns the list forms of all RDB versions.
 func (Kind) Forms() []store.Form { return forms }
 
-// Form returns the latest form, which Redis 7 reads too.
+// Form returns the newest RDB encoding of lists, which Redis 7 reads too.
 func (Kind) Form(store.Value, int) store.Form { return forms[len(forms)-1] }
 
 func write(w store.PartWriter, v store.Value) {

@@ -24,8 +24,8 @@ import (
 )
 
 const (
-	// shortMax is the longest run, in bytes, that is stored in the body. Up to this size, moving the elements costs a
-	// change no more than finding them.
+	// shortMax is the longest sequence of packed elements, in bytes, that is stored directly in the value's body. Up to
+	// this size, a change spends no more on moving the elements than on finding them.
 	shortMax = 500
 
 	countBytes = 2
