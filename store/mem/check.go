@@ -94,7 +94,7 @@ func classUnits(class int) uint32 {
 	}
 }
 
-// checkLists verifies that the lists hold the right spans, and that the bins hold all free pages.
+// checkLists verifies that each size class lists the right spans, and that the free lists (bins) hold all free pages.
 func (a *Arena) checkLists(dirty, clean int64) error {
 	for class := range a.classes {
 		if err := a.checkClass(class); err != nil {

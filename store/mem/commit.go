@@ -10,8 +10,8 @@ const (
 	// Unlimited is the Options.Allowance of a process without a memory limit.
 	Unlimited = math.MaxInt
 
-	// aheadPages is how many pages are kept committed above the top, for Prefault, if the allowance permits. A small arena
-	// keeps at most aheadTimes its own size, because a process may have thousands of arenas.
+	// aheadPages is how many pages are kept committed beyond those in use, for Prefault, if Options.Allowance permits. A
+	// small arena keeps at most aheadTimes its own size, because a process may have thousands of arenas.
 	aheadPages = 16 << 20 >> pageShift
 	aheadTimes = 4
 	// stepPages is the granularity, in pages, in which memory is committed.
@@ -45,8 +45,9 @@ func (a *Arena) tryCommit(end uint64) bool {
 	return missing*int64(pageBytes+spanBytes+ownerBytes) <= int64(a.allowance()) && a.commit(end) == nil
 }
 
-// extend takes never-used pages from the top, and returns the id of their span. A write cannot stop halfway, so extend
-// exceeds the allowance if it must, and panics if the system refuses. Callers avoid that with Ensure.
+// extend takes never-used pages from the top of the arena, and returns the id of their span. A write cannot stop
+// halfway, so extend exceeds Options.Allowance if it must, and panics if the system refuses the memory. Callers avoid
+// that with Ensure.
 func (a *Arena) extend(pages uint64) uint32 {
 	top := a.top.Load()
 	end := uint64(top) + pages
@@ -70,15 +71,15 @@ func (a *Arena) Ensure(n, spare int) bool {
 	if a.hasRun(n + spare) {
 		return true
 	}
-	// Holes in slabs and short free spans may serve too. They may be of the wrong size, so half of the spare bytes
-	// have to remain in one piece.
+	// Free slots in slabs and short runs of free pages count too. They may be of the wrong size, so half of the spare
+	// bytes must still be available in one piece.
 	if unused := int(a.committed.Load())<<pageShift - a.Used(); unused < n+spare || !a.hasRun(spare/2) {
 		return false
 	}
 	return n <= spare/4 || a.hasFree(pagesOf(n))
 }
 
-// hasRun reports whether n contiguous bytes are available, committing more pages if the allowance permits.
+// hasRun reports whether n contiguous bytes are available, committing more pages if Options.Allowance permits.
 func (a *Arena) hasRun(n int) bool {
 	pages := pagesOf(n)
 	end := uint64(a.top.Load()) + pages

@@ -12,10 +12,11 @@ const (
 	chunkPages = 2 << 20 >> pageShift
 	// prefaultParts limits prefaulted memory, which may never be used, to 1/prefaultParts of the pages below the top.
 	prefaultParts = 64
-	// prefaultFromPages is the arena size from which Prefault works. In a smaller arena, the permitted share would be used
-	// up too soon to help.
+	// prefaultFromPages is the arena size below which Prefault does nothing. In a smaller arena, the 1/prefaultParts that
+	// may be prefaulted would be used up too soon to help.
 	prefaultFromPages = 64 << 20 >> pageShift
-	// loadAheadPagesMax limits how far PrefaultForLoad runs ahead, to what is usually committed above the top.
+	// loadAheadPagesMax limits how far PrefaultForLoad runs ahead of the pages in use. It is about as many pages as are
+	// usually committed beyond them.
 	loadAheadPagesMax = 2 * aheadPages
 )
 

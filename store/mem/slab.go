@@ -39,7 +39,7 @@ func (a *Arena) takeObject(id uint32, size int) Ref {
 		at = sp.free - 1
 		sp.free = *At[uint32](a, sp.ref(at))
 		if sp.free != 0 {
-			a.Prefetch(sp.ref(sp.free - 1)) // The next allocation will read that object's link.
+			a.Prefetch(sp.ref(sp.free - 1)) // The next allocation will read that object's free-list pointer.
 		}
 	} else {
 		at = sp.fresh
@@ -112,8 +112,8 @@ func (a *Arena) addSlab(class, size int) {
 }
 
 // reusablePages returns the length of a new slab in pages: the usual length, or a shorter one if only that fits into a
-// dirty span. When value sizes drift, slabs of the old size are freed one by one. Releasing those and taking fresh
-// pages would cost a system call per slab, and a fault per page.
+// free span that is still resident. When value sizes drift, slabs of the old size are freed one by one. Releasing those
+// and taking fresh pages would cost a system call per slab, and a fault per page.
 func (a *Arena) reusablePages(size int, usual uint32) uint32 {
 	for pages := usual; pages > 0 && a.dirtyPages > retainPages; pages-- {
 		n := int(pages) << pageShift

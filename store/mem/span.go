@@ -90,8 +90,8 @@ func (a *Arena) takePages(n uint64) uint32 {
 		a.dirtyLow, a.idlePages = min(a.dirtyLow, a.dirtyPages), min(a.idlePages, a.dirtyPages)
 		return id
 	}
-	// No dirty span is long enough. Mark as many dirty pages idle as are taken elsewhere, so that resident memory does not
-	// grow.
+	// No dirty (freed but resident) span is long enough. Mark as many dirty pages for return to the system as are taken
+	// elsewhere, so that resident memory does not grow.
 	a.idlePages = min(a.idlePages+int64(pages), a.dirtyPages)
 	if id = a.findFree(spanClean, pages); id == 0 {
 		return a.extend(n)
