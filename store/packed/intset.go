@@ -67,10 +67,12 @@ func fileWidth(width int) int { return 1 << bits.Len(uint(width-1)) }
 // At returns number i.
 func (s Intset) At(i int) int64 { return s.at(s.width(), i) }
 
-// word returns the eight bytes that end with number i. The head precedes the first number, so they always exist.
+// word returns the eight bytes that end with the last byte of number i. They always exist, since the set's header
+// precedes the first number.
 func (s Intset) word(width, i int) []byte { return s[(i+1)*width:][:8] }
 
-// spareBits returns how many low bits of the result of word belong to the preceding bytes, not to the number.
+// spareBits returns how many low bits of the eight bytes that [Intset.word] returns belong to the preceding data, not
+// to the number.
 func spareBits(width int) int { return (64 - 8*width) & 63 }
 
 func (s Intset) at(width, i int) int64 {
@@ -104,14 +106,15 @@ func (s Intset) ForFile(room *[]byte) Intset {
 	return *room
 }
 
-// NarrowSize returns the fewest bytes in which a non-empty set from a file can be held in memory. The width stays above
-// the next smaller file width, so that the set is saved in the width in which it was loaded.
+// NarrowSize returns the fewest bytes in which a non-empty set from a file can be held in memory. The numbers stay
+// wider than half of their width in the file, so that saving rounds them back up to that width.
 func (s Intset) NarrowSize() int {
 	count := s.Len()
 	return intsetHead + count*max(widthOf(s.At(0)), widthOf(s.At(count-1)), s.width()/2+1)
 }
 
-// CopyTo copies a non-empty set into to, converting it to the width that fills to exactly.
+// CopyTo copies a non-empty set into the destination. It converts the numbers to the width at which they fill the
+// destination exactly.
 func (s Intset) CopyTo(to Intset) {
 	if len(to) == len(s) {
 		copy(to, s)

@@ -34,7 +34,7 @@ func sampleText(rng *rand.Rand) []byte {
 	}
 }
 
-// checkRun compares a run with want, reading it from both ends and as a listpack.
+// checkRun compares a sequence of packed elements with want, reading it from both ends and as a listpack.
 func checkRun(t *testing.T, run []byte, want [][]byte) {
 	t.Helper()
 	lp := AppendListpack(nil, run, len(want))
@@ -328,7 +328,7 @@ func BenchmarkRun(b *testing.B) {
 	})
 }
 
-// TestNoAllocation checks that reading and writing a run does not allocate.
+// TestNoAllocation checks that reading and writing a sequence of packed elements does not allocate.
 func TestNoAllocation(t *testing.T) {
 	room, text := make([]byte, 0, 256), []byte("some text")
 	if n := testing.AllocsPerRun(100, func() {

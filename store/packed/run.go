@@ -76,8 +76,8 @@ func Retreat(run []byte, n int) int {
 	return at
 }
 
-// shortSize returns the size of an element whose first byte is c, or 0 if c does not determine it. For short texts it
-// uses a subtraction, which is faster than a second load, from the table.
+// shortSize returns the size of an element whose first byte is c, or 0 if c does not determine it. For short strings it
+// computes the size, which is faster than looking it up in sizes.
 func shortSize(c byte) int {
 	if c&int13 == text6 {
 		return int(c) - text6 + 2

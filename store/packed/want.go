@@ -60,7 +60,7 @@ func (w *Want) compare(run []byte) (is bool, size int) {
 
 // Match is an element that a search has found.
 type Match struct {
-	// From and To delimit the element's bytes in the run.
+	// From and To delimit the element's bytes in the searched [Run].
 	From, To int
 	// Passed is how many elements the search skipped before this one.
 	Passed int
