@@ -59,7 +59,8 @@ func (t *Table) Check() error {
 	return nil
 }
 
-// checkMarks verifies that slot s has only marks of running cuts that have yet to reach bucket n.
+// checkMarks verifies the snapshot marks in s, the slot of bucket n. Each must belong to a running snapshot (cut) that
+// has yet to reach that bucket.
 func (t *Table) checkMarks(rt *root, n uint64, s slot) error {
 	for cut := range CutsMax {
 		if s.marks()>>cut&1 == 0 {

@@ -2,8 +2,8 @@ package ptable
 
 import "valkey/store/mem"
 
-// Compact calls mem.Arena.Move on the blocks, and the outer keys and values, of about n elements, starting at bucket
-// from. It returns the bucket at which to resume, or 0 after the last.
+// Compact defragments about n elements, starting at bucket from: it calls mem.Arena.Move on their blocks, and on the
+// keys and values stored outside the blocks. It returns the bucket at which to resume, or 0 after the last.
 func (t *Table) Compact(from uint64, n int) (next uint64) {
 	rt := t.root()
 	for ; from < rt.buckets; from++ {
@@ -67,8 +67,9 @@ func (t *Table) Buckets(at uint64, n int, each func(memory []byte)) (next uint64
 	return 0
 }
 
-// Adopt appends a copy of a bucket that Buckets has emitted from a table without deadlines. t must be empty before the
-// first call. Until it has all the buckets, the only other permitted operation is Drain.
+// Adopt builds a copy of another table, one bucket per call. memory is a bucket as that table's [Table.Buckets] emitted
+// it; the table must have no deadlines. t must be empty before the first call. Until t has all the buckets, the only
+// other permitted operation is Drain.
 func (t *Table) Adopt(memory []byte) {
 	rt := t.root()
 	t.addBucket(rt)

@@ -14,7 +14,7 @@ import (
 const (
 	// CutsMax is how many cuts can walk over a table at once.
 	CutsMax = 5
-	// CutsMask has one bit for each possible cut.
+	// CutsMask has one bit for each snapshot (cut) that can run at once.
 	CutsMask = 1<<CutsMax - 1
 )
 
@@ -25,7 +25,8 @@ type Cuts struct {
 	Save func(cut int, b block.Block)
 
 	running uint8
-	// aborted has a bit for each running cut that emits nothing more and only clears its marks.
+	// aborted has a bit for each running cut (snapshot) that was aborted. Its walk emits nothing more, and only clears the
+	// marks on blocks emitted early.
 	aborted uint8
 	cursors [CutsMax]uint64
 }
@@ -37,7 +38,8 @@ func (c *Cuts) Begin(cut int) {
 	c.cursors[cut] = 0
 }
 
-// Abort stops emitting for the cut; Walk must still be called to clear its marks.
+// Abort stops emitting blocks for the given cut (snapshot in progress). Walk must still be called, to clear the marks
+// that the cut left on blocks emitted early.
 func (c *Cuts) Abort(cut int) { c.aborted |= 1 << cut & c.running }
 
 // Running reports whether a cut has more to walk.
@@ -81,7 +83,8 @@ func (t *Table) save(rt *root, cut int, s slot) {
 	}
 }
 
-// before must precede a change to bucket n. It emits the bucket's block to the cuts that still need it.
+// before must precede a change to bucket n. It emits the bucket's block to the running snapshots (cuts) that have not
+// saved it yet.
 func (t *Table) before(rt *root, n uint64) {
 	if t.Cuts == nil || t.Cuts.running == 0 {
 		return
@@ -96,8 +99,8 @@ func (t *Table) before(rt *root, n uint64) {
 	}
 }
 
-// level prepares buckets n and last for a merge. If a cut still needs only one of the two, that one is emitted now, so
-// that the merged bucket is either wholly emitted or wholly pending.
+// level prepares buckets n and last for a merge. If a running snapshot (cut) has yet to save only one of the two, that
+// one is emitted now, so that the merged bucket is either wholly emitted or wholly pending.
 func (t *Table) level(rt *root, n, last uint64) {
 	if t.Cuts == nil || t.Cuts.running == 0 {
 		return
@@ -124,8 +127,8 @@ func (t *Table) level(rt *root, n, last uint64) {
 	}
 }
 
-// ahead returns the marks of s that a split must give to bucket n, of the given depth: those of the running cuts that
-// have yet to pass that bucket.
+// ahead returns those "already saved" marks of s that bucket n, of the given depth, must inherit in a split: the marks
+// of the running snapshots that have yet to pass that bucket.
 func (t *Table) ahead(s slot, n uint64, depth int) slot {
 	if t.Cuts == nil {
 		return 0

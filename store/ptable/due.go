@@ -63,7 +63,7 @@ func (t *Table) setDue(rt *root, n uint64, k block.Block) {
 		sg.earliest = min(sg.earliest, at)
 		return
 	}
-	if was == *group { // This bucket may have been the only one with the group's minimum.
+	if was == *group { // This bucket may have been the only one with its group's earliest deadline.
 		first := i &^ (groupSlots - 1)
 		*group = t.earliest(sg, first, min(first+groupSlots, slots))
 	}

@@ -44,7 +44,7 @@ type machine struct {
 	model map[string]record
 	now   int64
 
-	// cut holds, for each cut, the model as it was when the cut began.
+	// cut holds, for each running snapshot, the model as it was when that snapshot began.
 	cut   [CutsMax]map[string]record
 	saved [CutsMax]map[string]record
 
@@ -157,7 +157,7 @@ func (m *machine) random(rng uint64, pop bool) {
 	}
 }
 
-// cuts begins, walks or aborts a cut.
+// cuts begins, advances or aborts the point-in-time snapshot numbered cut.
 func (m *machine) cuts(cut, size int) {
 	c := m.tab.Cuts
 	switch {
@@ -551,7 +551,7 @@ func TestCompact(t *testing.T) {
 	value := bytes.Repeat([]byte("v"), 300)
 	for i := range 200_000 {
 		key := fmt.Appendf(nil, "member:%d", i)
-		if i%20 == 0 { // Some values are long enough to be outer.
+		if i%20 == 0 { // Some values are long enough to be allocated outside their block.
 			m.tab.Put(m.tab.Hash(key), key, value, block.NoDeadline)
 		} else {
 			m.tab.Put(m.tab.Hash(key), key, value[:20], block.NoDeadline)

@@ -52,9 +52,10 @@ type root struct {
 	segments uint32
 	// timed counts the segments that have deadlines.
 	timed uint32
-	// dueNext is the bucket at which Due resumes.
+	// dueNext is the bucket at which [Table.Due], the scan for expired elements, resumes.
 	dueNext uint32
-	// dueDoneMs is the low 32 bits of the time at which Due last reached the end of the table.
+	// dueDoneMs is the low 32 bits of the time at which [Table.Due], the scan for expired elements, last reached the end
+	// of the table.
 	dueDoneMs uint32
 	// firstCap is the number of slots in the first segment, which grows by doubling.
 	firstCap uint16
@@ -94,7 +95,7 @@ const (
 	// size.
 	exactSizes = 1 << 10
 	stepsShift = 5
-	stepUnit   = 8 // log2 of the smallest such step, in bytes
+	stepUnit   = 8 // log2 of the smallest step, in bytes, between the sizes that a slot encodes inexactly
 )
 
 func (s slot) ref() mem.Ref { return mem.Ref(s & refMask) }
@@ -144,7 +145,7 @@ type Table struct {
 	key *siphash.Key
 	ref mem.Ref
 
-	// Cuts tracks the cuts that are walking this table, or is nil.
+	// Cuts tracks the snapshots in progress (cuts) that are walking this table, or is nil.
 	Cuts *Cuts
 }
 
