@@ -100,7 +100,8 @@ func (in *input) unknown(t Type) error {
 	return &ForeignError{Offset: in.offset(), Reason: fmt.Sprintf(format, int(t), in.version), Code: int(t)}
 }
 
-// unsupported returns the UnsupportedError for a value that no kind reads, after skipping it if its layout is known.
+// unsupported returns the UnsupportedError for a value that no data type of this server can read. It first skips the
+// value, if its layout is known.
 func (in *input) unsupported(t Type, m meaning) (err error) {
 	refusal := &UnsupportedError{Feature: cmp.Or(m.feature, "a value of type "+m.name)}
 	if refusal.Passed, err = in.skip(t); err != nil {
@@ -109,8 +110,8 @@ func (in *input) unsupported(t Type, m meaning) (err error) {
 	return refusal
 }
 
-// keyOrOpcode reads what follows a byte t below the shared opcodes: a key, or an opcode of only Redis or only Valkey.
-// done says whether that completes an item.
+// keyOrOpcode reads what follows t, a byte lower than the opcodes that Redis and Valkey share: a key, or an opcode that
+// only one of them has. done says whether that completes an item.
 func (r *Reader) keyOrOpcode(it *Item, t Type) (done bool, err error) {
 	switch v := r.in.version; {
 	case t == opUnevictable && v.Foreign():

@@ -9,7 +9,7 @@ import (
 // Aging selects which eviction metadata is written with each key.
 type Aging uint8
 
-// The choices: none, the key's idle time in seconds (LRU), or its access counter (LFU).
+// The eviction data that can be saved with each key: none, its idle time in seconds (LRU), or its access counter (LFU).
 const (
 	AgingNone Aging = iota
 	AgingIdle
@@ -22,7 +22,7 @@ const (
 type Draft struct {
 	// Version is the RDB version to write; 0 means V80.
 	Version Version
-	// Changing is the callback with which large strings are pinned; see store.Pin.
+	// Changing is called before a write to a large string that the draft has pinned instead of copying; see store.Pin.
 	Changing store.Changing
 	// Rewrites makes module libraries write commands in place of their values, for Value.OpaqueCommands.
 	Rewrites bool
@@ -39,16 +39,16 @@ type Draft struct {
 	opaque int
 	err    error
 
-	// copies disables pinning, for a draft that is sealed at once.
+	// copies makes the draft copy even large strings instead of pinning them, for a draft that is encoded at once.
 	copies bool
 }
 
-// The kinds of parts, each with the meaning of its number.
+// The kinds of parts of a [Draft]. Each comment says what the number in the part's header means.
 const (
 	partRaw  = iota // a byte count; the bytes go to the file unchanged
 	partText        // a byte count; the bytes become a string in its shortest encoding
 	partLen         // a length to encode; no bytes follow
-	partMore        // moreInt or morePin
+	partMore        // a further kind of part: moreInt or morePin
 	partKinds
 )
 
@@ -117,8 +117,8 @@ func (d *Draft) Entry(e store.Entry, aging Aging) {
 	d.value(e)
 }
 
-// Open records a key whose value follows in pieces, and returns the form to pass to Element and Close. The pieces may
-// continue in other drafts, which must be sealed directly after d.
+// Open records a key whose value follows in pieces, and returns the serialization format to pass to Element and Close.
+// The pieces may continue in other drafts, which the Sealer must encode directly after d.
 func (d *Draft) Open(e store.Entry, aging Aging) store.Form {
 	d.key(e, aging)
 	f := d.kindForm(e)
@@ -127,14 +127,16 @@ func (d *Draft) Open(e store.Entry, aging Aging) store.Form {
 	return f
 }
 
-// Element records a piece of a value; f is the form that Open returned.
+// Element records one element of a large value that is saved in pieces. f is the value's serialization format, as
+// [Draft.Open] returned it.
 func (d *Draft) Element(f store.Form, e *store.Element) { f.Part((*partWriter)(d), e) }
 
 func (d *Draft) key(e store.Entry, aging Aging) {
 	if e.Type() == store.Stream {
 		d.extra(e)
 	}
-	// The key's deadline, age and type take up to 17 raw bytes, which share one part. Its tag is filled in below.
+	// The key's deadline, age and type take up to 17 raw bytes, which form a single partRaw. Its one-byte header is filled
+	// in below.
 	head := len(d.buf)
 	d.buf = append(d.buf, 0)
 	if at := e.ExpireAt(); at != store.NoExpire {
@@ -154,7 +156,8 @@ func (d *Draft) key(e store.Entry, aging Aging) {
 	d.text(e.Key())
 }
 
-// extra records the value's store.Form.Extra, if any, as an auxiliary field before its key.
+// extra records the part of a value that its RDB encoding cannot hold (store.Form.Extra), if any, as an auxiliary field
+// before its key.
 func (d *Draft) extra(e store.Entry) {
 	if f := d.kindForm(e); f.Extra != nil {
 		if extra := f.Extra(e.Value()); extra != nil {
@@ -163,7 +166,7 @@ func (d *Draft) extra(e store.Entry) {
 	}
 }
 
-// tag returns the number that begins a part of the given kind.
+// tag returns the header of one item (part) of a draft: its kind in the lowest two bits, and n above them.
 func tag(kind int, n uint64) uint64 { return n<<2 | uint64(kind) }
 
 func (d *Draft) op(code byte) { d.buf = append(d.buf, byte(tag(partRaw, 1)), code) }

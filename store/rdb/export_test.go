@@ -8,7 +8,8 @@ func (z *compressor) Compress(dst, src []byte, limit int) ([]byte, bool) {
 	return z.compress(dst, src, limit)
 }
 
-// SetBase sets the compressor's base, to bring it near the point at which it clears its table.
+// SetBase sets the offset that the compressor adds to the positions in its hash table, so that a test can get near the
+// point at which the table is cleared.
 func (z *compressor) SetBase(base uint32) { z.base = base }
 
 // Decompress fills dst from src.

@@ -104,7 +104,7 @@ const (
 	TypeHash2            Type = 22 // fields with deadlines
 
 	typeEnd = 23
-	// sharedTypeEnd is the first number that Redis and Valkey give different meanings.
+	// sharedTypeEnd is the lowest type byte that means different things in Redis and Valkey.
 	sharedTypeEnd = 22
 )
 

@@ -111,7 +111,8 @@ func intset(width int, numbers ...int64) string {
 
 var longText = strings.Repeat("long", 100)
 
-// forms has a value of every form, with its number of elements. Those of streams are tested in their package.
+// forms has a sample value of every RDB type, with its number of elements. The stream types are tested in package
+// streams.
 var forms = []struct {
 	t        rdb.Type
 	value    string
@@ -159,7 +160,8 @@ func fileOf(header string, parts ...string) []byte {
 
 func keyOf(t rdb.Type, value string) string { return string([]byte{byte(t)}) + "\x03key" + value }
 
-// walk loads the values of a file, each in place of the one before, and returns the sizes of their elements.
+// walk loads each value of an RDB file, replacing the previous one in the store, and returns the sizes of their
+// elements.
 func walk(t *testing.T, file []byte) (sizes [][]int, err error) {
 	t.Helper()
 	st, err := everyKind()
@@ -196,7 +198,7 @@ func walk(t *testing.T, file []byte) (sizes [][]int, err error) {
 	}
 }
 
-// everyKind is the store that walk uses.
+// everyKind returns a shared store that supports every value type, into which the helper walk loads values.
 var everyKind = sync.OnceValues(func() (*store.Store, error) {
 	return store.New(store.Options{Databases: 1, Kinds: kinds.All(), ReserveBytes: 1 << 30})
 })

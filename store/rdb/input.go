@@ -28,8 +28,8 @@ type input struct {
 	sum    uint64
 	summed int
 
-	// spare provides memory, after its length, for strings that are not in the stream verbatim: formatted integers and
-	// decompressed strings.
+	// spare is a buffer whose unused capacity provides memory for strings that are not in the stream verbatim: formatted
+	// integers and decompressed strings.
 	spare  []byte
 	blocks blocks
 	room   Room
@@ -51,7 +51,7 @@ type input struct {
 	// taped is the index in buf up to which bytes have been copied to tape.
 	taped int
 
-	// extra is the store.Form.Extra of the next value, or nil.
+	// extra is the next value's data that its RDB encoding cannot hold (see store.Form.Extra), or nil.
 	extra []byte
 }
 
@@ -133,7 +133,8 @@ func (in *input) short(err error) error {
 	return fmt.Errorf("Internal error in RDB reading offset %d: %w", at, err) //nolint:staticcheck // Valkey's words
 }
 
-// turn starts a new block, on the way to n unread bytes, and copies the unread bytes into it.
+// turn switches to a new buffer block and copies the unread bytes into it. n is how many unread bytes the caller needs
+// in the end; the block may still be smaller.
 func (in *input) turn(n int) error {
 	in.sumUp()
 	if in.tape != nil {

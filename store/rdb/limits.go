@@ -20,7 +20,7 @@ const (
 	// bounds the extra memory needed to write a huge value.
 	compressedMax = 32 << 20
 
-	// pieceBytes is how much of a pinned value is read at once.
+	// pieceBytes is how much is read at once of a large string that is saved in place (pinned) instead of copied.
 	pieceBytes = 256 << 10
 
 	// If ReadOptions.Pieces is set, a piece of a value is delivered once it has pieceElements elements or pieceRead bytes.
@@ -28,8 +28,8 @@ const (
 	pieceElements = 64
 	pieceRead     = 2 << 10
 
-	// blockBytes is the size of a Reader's buffers; they start at firstBlockBytes and double. An Item keeps its block
-	// alive.
+	// blockBytes is the final size of a Reader's buffers (blocks), which start at firstBlockBytes and double. An Item
+	// keeps the block that it points into alive.
 	blockBytes      = 256 << 10
 	firstBlockBytes = 8 << 10
 	// leftBlocksMax is how many blocks a Reader keeps for reuse.

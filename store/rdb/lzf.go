@@ -168,8 +168,8 @@ func decompress(dst, src []byte) bool {
 	}
 }
 
-// shortPieces decodes from src[in] to dst[at] as long as the pieces are short, valid and far from the ends of both
-// buffers, and returns the new at and in. It makes no calls, so its state stays in registers.
+// shortPieces decodes from src[in] to dst[at] as long as the literal runs and matches are short, valid and far from the
+// ends of both buffers. It returns the new at and in. It makes no calls, so its state stays in registers.
 func shortPieces(dst, src []byte, at, in int) (int, int) {
 	for at+lzfShort <= len(dst) && in+1+lzfShort <= len(src) {
 		to, piece := (*[lzfShort]byte)(dst[at:at+lzfShort]), (*[1 + lzfShort]byte)(src[in:in+1+lzfShort])
@@ -197,7 +197,8 @@ func shortPieces(dst, src []byte, at, in int) (int, int) {
 	return at, in
 }
 
-// anyPiece decodes one piece and returns the new at and in. The latter is negative if the piece is invalid.
+// anyPiece decodes one literal run or match from src[in] to dst[at], and returns the new at and in. The returned in is
+// negative if the input is invalid.
 func anyPiece(dst, src []byte, at, in int) (int, int) {
 	c, rest := int(src[in]), src[in+1:]
 	if c < lzfLiteralMax {

@@ -8,7 +8,7 @@ import (
 	"valkey/store"
 )
 
-// begin records the module id that precedes the parts of a module's value. It does nothing for other forms.
+// begin writes the module id with which a module's value starts. It does nothing if f is not a module's RDB form.
 func (d *Draft) begin(f store.Form) {
 	if f.Code == store.ModuleCode {
 		(*partWriter)(d).Number(uint64(f.Module))
@@ -22,9 +22,9 @@ func (d *Draft) Close(f store.Form) {
 	}
 }
 
-// moduleForm reads the id of a module's value, and returns the kind and form that read the rest. A form without Read
-// means that a loaded library takes the value. If nothing can read it, moduleForm skips it and returns an
-// UnsupportedError.
+// moduleForm reads the id of a module's value, and returns the [store.Kind] and [store.Form] that decode the rest. A
+// Form without Read means that a loaded module library decodes it. If nothing can, moduleForm skips the value and
+// returns an UnsupportedError.
 func (in *input) moduleForm(kinds *store.Kinds) (store.Kind, store.Form, error) {
 	n, err := in.count()
 	if err != nil {

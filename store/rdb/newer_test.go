@@ -210,7 +210,7 @@ func enveloped(t testing.TB, codec envelope.Codec, file []byte) []byte {
 	return b.Bytes()
 }
 
-// Valkey leaves the snapshot's checksum zero in a compressed file.
+// Valkey leaves the RDB checksum zero in a compressed file, so the compression frame's own checks must detect damage.
 func TestTheFrameOfACompressedFileIsChecked(t *testing.T) {
 	plain := fileOf("VALKEY081", keyOf(rdb.TypeString, "\x05value"))
 	for _, codec := range []envelope.Codec{envelope.LZ4, envelope.Zstd} {

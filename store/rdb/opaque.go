@@ -25,7 +25,8 @@ const commandsID store.ModuleID = 0
 
 func anyOpaque(store.ModuleID) bool { return true }
 
-// OpaqueOf returns a ReadOptions.Opaque that accepts the library types currently registered in s.
+// OpaqueOf returns a function for ReadOptions.Opaque that accepts the types that loaded modules have registered in s so
+// far.
 func OpaqueOf(s *store.Store) func(store.ModuleID) bool {
 	var ids []store.ModuleID
 	for t := range s.OpaqueTypes {
@@ -34,7 +35,7 @@ func OpaqueOf(s *store.Store) func(store.ModuleID) bool {
 	return func(id store.ModuleID) bool { return slices.ContainsFunc(ids, id.SameType) }
 }
 
-// OpaqueTypes records the field AuxOpaqueTypes, if s has any library types.
+// OpaqueTypes records the field AuxOpaqueTypes, if loaded modules have registered any types in s.
 func (d *Draft) OpaqueTypes(s *store.Store) {
 	var names []string
 	for t := range s.OpaqueTypes {
@@ -62,10 +63,10 @@ func (d *Draft) OpaqueAux(s *store.Store, when store.AuxSection) {
 	}
 }
 
-// OpaqueLen returns how many of the draft's bytes were written by libraries.
+// OpaqueLen returns how many of the draft's bytes were written by loaded modules.
 func (d *Draft) OpaqueLen() int { return d.opaque }
 
-// Err returns the error of a library that failed to save one of the draft's values, or nil.
+// Err returns the error of a loaded module that failed to save one of the draft's values, or nil.
 func (d *Draft) Err() error { return d.err }
 
 func (d *Draft) opaqueValue(e store.Entry) {
@@ -92,16 +93,16 @@ func (d *Draft) opaqueValue(e store.Entry) {
 	d.opaque += len(d.buf) - start
 }
 
-// OpaqueParts is a store.PartWriter for a library's value that spans several drafts, which must be sealed
-// consecutively. It needs no lock.
+// OpaqueParts is a store.PartWriter for a loaded module's value that spans several Draft buffers. These must be encoded
+// and written (Sealer.Seal) one directly after the other. It needs no lock.
 type OpaqueParts struct {
 	*partWriter
 	bytes int
 	next  func(full *Draft) *Draft
 }
 
-// OpenOpaque records the key of a library's value, and returns the writer for the value. Whenever a draft has reached
-// the given size in bytes, next is called to exchange it for an empty one.
+// OpenOpaque records the key of a loaded module's value, and returns the writer for the value. Whenever a draft has
+// reached the given size in bytes, next is called to exchange it for an empty one.
 func (d *Draft) OpenOpaque(e store.Entry, aging Aging, bytes int, next func(full *Draft) *Draft) *OpaqueParts {
 	d.key(e, aging)
 	p := &OpaqueParts{partWriter: (*partWriter)(d), bytes: bytes, next: next}
@@ -109,7 +110,8 @@ func (d *Draft) OpenOpaque(e store.Entry, aging Aging, bytes int, next func(full
 	return p
 }
 
-// Count records the tag that begins each part, first switching to a new draft if the current one is full.
+// Count records n, the tag that begins each field of a module's value. If the current output buffer (Draft) is full, it
+// first switches to a new one.
 func (p *OpaqueParts) Count(n int) {
 	if len(p.buf) >= p.bytes {
 		p.partWriter = (*partWriter)(p.next(p.draft()))
@@ -138,7 +140,8 @@ func writeCommands(w store.ModuleWriter, commands [][][]byte) {
 	}
 }
 
-// opaqueValue reads a library's parts up to their end mark. The Value holds them in RDB encoding, but uncompressed.
+// opaqueValue reads the fields of a loaded module's value, up to their end mark. The Value holds them in RDB encoding,
+// but uncompressed.
 func (in *input) opaqueValue(kinds *store.Kinds, id store.ModuleID) (Value, error) {
 	v, parts := Value{kind: kinds.Of(store.Opaque), num: int64(id), offset: in.offset()}, in.parts[:0]
 	for tag := uint64(store.ModuleString); tag != store.ModuleEnd; {
@@ -184,7 +187,7 @@ func (in *input) appendPart(parts []byte, tag uint64) (_ []byte, err error) {
 	return append(parts, b...), nil
 }
 
-// Opaque returns the module id (type and encoding version) of a library's value, and false for any other value.
+// Opaque returns the module id (type and encoding version) of a loaded module's value, and false for any other value.
 func (v *Value) Opaque() (store.ModuleID, bool) {
 	return store.ModuleID(v.num), v.kind != nil && v.kind.Type() == store.Opaque
 }
@@ -265,14 +268,14 @@ func endOfParts(r *store.ModuleReader) error {
 func (v *Value) refusedBy(id store.ModuleID, what string, err error) error {
 	why := err.Error()
 	if corrupt, ok := errors.AsType[*CorruptError](err); ok {
-		why = corrupt.Reason // The inner error's offset is relative to the parts, not to the file.
+		why = corrupt.Reason // The inner error's offset is relative to the module's value, not to the file.
 	}
 	return &CorruptError{Offset: v.offset, Reason: fmt.Sprintf("the module of the type %q cannot load its %s in "+
 		"encoding version %d: %s", id.Name(), what, id.Version(), why)}
 }
 
-// OpaqueCommands emits the library's commands that recreate its value, if the snapshot was drafted with Rewrites and
-// has them. Otherwise it emits nothing, and returns a payload for RESTORE.
+// OpaqueCommands emits the commands with which a loaded module recreates its value v, if the snapshot was made with the
+// option Rewrites and contains them. Otherwise it emits nothing, and returns a payload for RESTORE.
 func (v *Value) OpaqueCommands(emit func(argv ...[]byte)) (payload []byte) {
 	id, _ := v.Opaque()
 	if id != commandsID {
@@ -289,12 +292,12 @@ func (v *Value) OpaqueCommands(emit func(argv ...[]byte)) (payload []byte) {
 	return nil
 }
 
-// PartsReader reads parts of a module's value from memory.
+// PartsReader returns a reader for the serialized fields of a module's value that are in memory.
 func PartsReader(parts []byte) *store.ModuleReader {
 	return &store.ModuleReader{From: &partReader{buf: parts, end: len(parts), version: V80}}
 }
 
-// PartsOf returns the serialized parts that write produces, without a module id or an end mark.
+// PartsOf returns the serialized fields of a module's value that write produces, without a module id or an end mark.
 func PartsOf(compress bool, write func(store.ModuleWriter)) []byte {
 	d, s := Draft{copies: true}, Sealer{encoder: encoder{compress: compress}}
 	write(store.ModuleWriter{To: (*partWriter)(&d)})

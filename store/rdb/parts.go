@@ -28,7 +28,8 @@ func newPayloadParts(compress bool, room Room) *PayloadParts {
 	return p
 }
 
-// WholePayloadParts builds the chunked payload of a large value in one step. The value must not belong to a library.
+// WholePayloadParts builds the chunked DUMP payload of a large value in one step. The value must not belong to a C
+// module.
 func WholePayloadParts(s *store.Store, e store.Entry, compress bool, room Room) ([][]byte, error) {
 	const compressorCopies = 3 // copies of the compressor's output that exist while it grows and is passed on
 	size := e.MemoryUsage()
@@ -70,7 +71,7 @@ func (p *PayloadParts) End() {
 	p.seal()
 }
 
-// Err returns store.ErrNoMemory if Room refused memory, in which case the payload is incomplete.
+// Err returns store.ErrNoMemory if the [Room] callback refused an allocation, in which case the payload is incomplete.
 func (p *PayloadParts) Err() error { return p.sealer.err }
 
 func (p *PayloadParts) seal() {
@@ -98,7 +99,8 @@ func (p *PayloadParts) Parts() [][]byte {
 	return p.parts
 }
 
-// sealingWriter is a store.PartWriter that encodes each part at once, without a Draft.
+// sealingWriter is a store.PartWriter that encodes each part of a value as RDB at once, without recording it in a Draft
+// first.
 type sealingWriter struct {
 	Sealer
 	listpack []byte
@@ -119,7 +121,7 @@ func (w *sealingWriter) fits(n int) bool {
 // Count writes a length.
 func (w *sealingWriter) Count(n int) { w.Number(uint64(n)) }
 
-// Number writes a number in the form of a length.
+// Number writes n in RDB's length encoding.
 func (w *sealingWriter) Number(n uint64) {
 	if w.fits(lengthMax) {
 		w.out = appendLength(w.out, n)
@@ -147,7 +149,7 @@ func (w *sealingWriter) Word(n uint64) {
 	}
 }
 
-// Listpack writes a run as a listpack.
+// Listpack writes run, a sequence of count packed elements, as a listpack.
 func (w *sealingWriter) Listpack(run []byte, count int) {
 	if !w.fits(len(run)) {
 		return

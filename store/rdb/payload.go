@@ -15,18 +15,21 @@ const footerBytes = 2 + tailBytes
 // Payload builds a value's DUMP payload: the type, the value, and a footer with the version and checksum.
 type Payload struct {
 	draft Draft
-	// full holds the filled drafts that precede draft. A single long draft would be copied each time it grew.
+	// full holds the earlier, filled pieces of the payload; draft is the current one. A single long [Draft] would be
+	// copied each time it grew.
 	full []Draft
 	form store.Form
 }
 
-// Note records an entry's value as Draft.Entry does: without encoding it, and pinning a long string.
+// Note records an entry's value for later encoding, as Draft.Entry does. A long string is pinned in the store instead
+// of being copied.
 func (p *Payload) Note(e store.Entry) {
 	p.draft.op(byte(p.draft.formOf(e)))
 	p.draft.value(e)
 }
 
-// Open is like Note for a value whose elements arrive one by one; the Payload then serves as a cut's store.Sink.
+// Open starts to record an entry's value whose elements will arrive one by one, whereas Note records a value at once.
+// The Payload then serves as the store.Sink that receives the elements from a snapshot.
 func (p *Payload) Open(e store.Entry) {
 	p.draft.op(byte(p.draft.formOf(e)))
 	p.form = p.draft.kindForm(e)
@@ -55,7 +58,8 @@ func (p *Payload) Len() int {
 	return n
 }
 
-// Pins returns the pinned values, which the caller must unpin once the payload is built.
+// Pins returns the long values that the payload refers to in the store instead of copying them. The caller must unpin
+// them once the payload is built.
 func (p *Payload) Pins() []*store.Pinned { return p.draft.pins }
 
 // Append encodes the recorded value and appends the complete payload to dst.
@@ -87,7 +91,7 @@ func appendFooter(out []byte, start int, v Version) []byte {
 	return binary.LittleEndian.AppendUint64(out, Checksum(0, out[start:]))
 }
 
-// valueWithPayload reads a value from a V80 file, and also returns the bytes read as a DUMP payload.
+// valueWithPayload reads a value from a file of RDB version 80, and also returns the bytes read as a DUMP payload.
 func (in *input) valueWithPayload(t Type, kinds *store.Kinds) (Value, []byte, error) {
 	in.tape, in.taped = []byte{byte(t)}, in.pos
 	v, err := in.value(t, kinds, nil)
@@ -121,7 +125,7 @@ func (d *Dumper) Payload(e store.Entry, compress bool) []byte {
 // DumpPayload returns the payload of an entry's value.
 func DumpPayload(e store.Entry, compress bool) []byte { return new(Dumper).Payload(e, compress) }
 
-// Extra returns what the payload of a stream leaves out, or nil; see store.Form.Extra.
+// Extra returns the data of a stream that its DUMP payload cannot hold, or nil; see store.Form.Extra.
 func Extra(e store.Entry) []byte {
 	if f := e.Kind().Form(e.Value(), int(V80)); f.Extra != nil {
 		return f.Extra(e.Value())
@@ -215,8 +219,8 @@ func PayloadFooter(p []byte) (v Version, sound bool) {
 	return PayloadVersion(p), unsummed(p) || Checksum(0, p[:end]) == binary.LittleEndian.Uint64(p[end:])
 }
 
-// unsummedSince is the first RDB version whose payloads may have a zero checksum. It is that of Redis 8.10, which
-// replicates HIMPORT as such a RESTORE.
+// unsummedSince is the first RDB version whose payloads may have a zero checksum. It is the version of Redis 8.10,
+// which replicates HIMPORT as a RESTORE with such a payload.
 const unsummedSince Version = 15
 
 func unsummed(p []byte) bool {
@@ -228,7 +232,7 @@ func unsummed(p []byte) bool {
 func PayloadType(p []byte) Type { return Type(p[0]) }
 
 // ReadPayload reads the value in a payload whose footer has been verified: a string, or a value of one of kinds. It
-// also accepts a value of any library, loaded or not; see Value.Loadable.
+// also accepts a value of any module's type, whether or not that module is loaded; see Value.Loadable.
 func ReadPayload(p []byte, kinds *store.Kinds) (Value, error) {
 	in := payloadInput(p)
 	return in.payloadValue(kinds, nil)

@@ -18,7 +18,8 @@ func TestAPayloadComesBack(t *testing.T) {
 		for db := range a.Each {
 			for e := range entries(db) {
 				p := rdb.DumpPayload(e, compress)
-				// Build the same payload in two steps, appended to a prefix. Large values are pinned between the steps.
+				// Build the same payload in two steps, appended to a prefix. Between the steps, large values are referenced in
+				// place (pinned) rather than copied.
 				var late rdb.Payload
 				late.Note(e)
 				if got := late.Append([]byte("head"), compress); string(got) != "head"+string(p) || late.Len() < len(p)/90 {

@@ -22,8 +22,8 @@ type ReadOptions struct {
 	Kinds *store.Kinds
 	// Opaque, if set, reports whether the values and auxiliary data of a library's type are accepted. It requires Kinds.
 	Opaque func(store.ModuleID) bool
-	// AnyOpaque overrides Opaque and accepts every library's types, except for auxiliary data that a server without the
-	// library would skip.
+	// AnyOpaque overrides Opaque and accepts the data types of every module library, except for auxiliary data that a
+	// server without the library would skip.
 	AnyOpaque bool
 	// Pieces, if set, receives a value with many elements or bytes piece by piece as it is read; an error from it ends the
 	// reading. The item that Next returns has the last piece.
@@ -145,7 +145,8 @@ type Reader struct {
 	db      int
 	stage   stage
 	zeroSum bool
-	// large is the key and metadata of the value being read; each piece starts as a copy of it.
+	// large is the key and metadata of the value being read. If the value is delivered in pieces (see ReadOptions.Pieces),
+	// each piece's Item starts as a copy of large.
 	large Item
 
 	// opaqueTypes lists the type names from the file's AuxOpaqueTypes field.
@@ -249,7 +250,7 @@ func (r *Reader) piece(v *Value, end int64) error {
 		return nil
 	}
 	if !r.large.Begun {
-		r.large.Key = bytes.Clone(r.large.Key) // The key must outlive its block, which may be reused.
+		r.large.Key = bytes.Clone(r.large.Key) // The key must outlive its input buffer, which may be reused.
 	}
 	it := r.large
 	it.Value, it.End = *v, end

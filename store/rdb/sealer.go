@@ -34,7 +34,8 @@ func readInPlace(dst []byte, p *store.Pinned, from, n int) []byte {
 	return append(dst, p.Bytes()[from:from+n]...)
 }
 
-// Sealer encodes drafts in the RDB format and writes them out. It belongs to one goroutine.
+// Sealer encodes drafts (data recorded in a cheap intermediate form; see [Draft]) in the RDB format and writes them
+// out. It belongs to one goroutine.
 type Sealer struct {
 	w       io.Writer
 	o       SealOptions

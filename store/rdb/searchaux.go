@@ -16,7 +16,7 @@ import (
 // Supplements hold an index's contents and are skipped, since a backfill rebuilds those.
 type searchSections struct {
 	commands []byte
-	// supplements is the number of supplements left in the current section.
+	// supplements is how many blocks of index contents (supplements) are left to skip in the current section.
 	supplements uint64
 	inChunks    bool
 	garbled     bool

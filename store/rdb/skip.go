@@ -14,7 +14,7 @@ func (in *input) skip(t Type) (known bool, err error) {
 	case redis && t == typeArray:
 		err = in.skipArray()
 	case redis && t == typeBitmap && in.version >= bitmapSince:
-		err = in.skipNumberAndText() // its length, and its bits
+		err = in.skipNumberAndText() // the bitmap's length, then its bits
 	case redis && t == typeTimedSetListpack:
 		if _, err = in.take(8); err == nil { // the earliest deadline
 			err = in.skipText()
@@ -52,7 +52,7 @@ func (in *input) skipNumberAndText() error {
 	return in.skipText()
 }
 
-// skipPath skips one path of a path hash, with its fields and values.
+// skipPath skips one entry of a typePathHash value: a path, followed by its fields and their values.
 func (in *input) skipPath() error {
 	if err := in.skipText(); err != nil {
 		return err
@@ -81,7 +81,7 @@ func (in *input) skipArray() error {
 	return err
 }
 
-// The tags of an array's elements.
+// The type tags of the elements of a Redis array value.
 const (
 	arrayString = iota
 	arrayInteger

@@ -12,12 +12,12 @@ import (
 // template once, and its hashes refer to it by an id. A payload has the names in front of the values. All of them
 // become plain hashes here.
 const (
-	typeNamedListpack    Type = 29 // the names, then a listpack of an unused id and the values
+	typeNamedListpack    Type = 29 // the hash's field names, then a listpack of an unused id and the values
 	typeTemplateListpack Type = 30 // a listpack of the template's id and the values
-	typeNamedStrings     Type = 31 // the names, then a string for each value
+	typeNamedStrings     Type = 31 // the hash's field names, then a string for each value
 	typeTemplateStrings  Type = 32 // the template's id, then a string for each value
 
-	namesInListpack = 0 // The number that precedes the names gives their layout.
+	namesInListpack = 0 // These are the layouts of a template's field names. One of these numbers precedes the names.
 	namesAsStrings  = 1
 )
 
@@ -43,7 +43,7 @@ func (in *input) defineTemplate() error {
 		in.templates = map[uint64][][]byte{}
 	}
 	for i := range names {
-		names[i] = bytes.Clone(names[i]) // The name must outlive its block, which may be reused.
+		names[i] = bytes.Clone(names[i]) // The name must outlive the input buffer that it points into.
 	}
 	in.templates[id] = slices.Clip(names)
 	return nil
@@ -118,7 +118,8 @@ func textOf(e packed.Element) []byte {
 	return e.Text
 }
 
-// templateForm returns the form that reads the templated hash type t by way of plain, the form of ordinary hashes.
+// templateForm returns the reader for the RDB type t, a hash with a template. It presents the hash as an ordinary one
+// to plain, the reader of ordinary hashes.
 func (in *input) templateForm(t Type, plain store.Form) store.Form {
 	return store.Form{Code: byte(t), Redis: true, Read: func(_ store.PartReader, add func(store.Element) error) error {
 		h := templatedHash{partReader: (*partReader)(in)}

@@ -42,7 +42,7 @@ func (d *Draft) value(e store.Entry) {
 	d.Close(f)
 }
 
-// partWriter adapts a Draft to store.PartWriter, through which a kind's form writes a value.
+// partWriter adapts a Draft to store.PartWriter, through which each data type serializes its values.
 type partWriter Draft
 
 // Count records a length.
@@ -93,7 +93,7 @@ func (d *Draft) stringValue(e store.Entry) {
 
 // Value is a value that has been read from a file or payload, but not yet stored in a database.
 type Value struct {
-	// text is a string's bytes, unless it is integer-encoded, or the serialized parts of a library's value.
+	// text is the bytes of a string that is not integer-encoded, or the serialized form of a loaded module's value.
 	text []byte
 	// num is an integer-encoded string (if int is set), or the store.ModuleID of a library's value.
 	num int64
@@ -139,7 +139,7 @@ const elementBytes = 64
 // Demand returns about how many bytes it takes to store the value.
 func (v *Value) Demand() int {
 	if _, ok := v.Opaque(); ok {
-		return 0 // A library's value takes no memory from the store's arena.
+		return 0 // A loaded module's value takes no memory from the store's arena.
 	}
 	n := len(v.text)
 	for i := range v.elements {
@@ -172,7 +172,8 @@ func (v *Value) Put(db *store.DB, key []byte, hash uint64, at int64) (store.Entr
 	}
 }
 
-// Extend adds a further piece to e, whose first piece Put has stored. If that fails, the key is removed.
+// Extend adds v, a further piece of a large value, to e, whose first piece Put has stored. If that fails, the key is
+// removed.
 func (v *Value) Extend(db *store.DB, e store.Entry) (store.Entry, error) {
 	if err := db.Ensure(v.Demand()); err != nil {
 		db.Remove(e)
@@ -229,12 +230,12 @@ type gathering struct {
 	// add calls element. The closure is created once, so that reading a value does not allocate it.
 	add   func(store.Element) error
 	value Value
-	// to receives the pieces of a large value; it may be nil.
+	// to is the Reader that delivers a large value in pieces; it may be nil.
 	to *Reader
-	// held is the size in bytes of the current piece's elements. Stream offsets would not show it for elements that are
-	// sliced from a string read earlier.
+	// held is the total size in bytes of the elements gathered for the current piece of a large value. It cannot be
+	// derived from stream offsets, since elements may be sliced from a string that was read earlier.
 	held int64
-	// flat is the form's store.Form.Flat.
+	// flat says that each element refers only to bytes read since the previous element; see store.Form.Flat.
 	flat bool
 	// lastEnd is the stream offset after the last element. It is tracked only for a flat form.
 	lastEnd int64
@@ -279,8 +280,8 @@ func (g *gathering) element(e *store.Element) error {
 	return nil
 }
 
-// form returns the kind and form that read a value of type t. If there is none, it returns an error, after skipping the
-// value if possible.
+// form returns the store.Kind and the store.Form (serialization) with which to read a value of RDB type t. If there is
+// none, it returns an error, after skipping the value if possible.
 func (in *input) form(t Type, kinds *store.Kinds) (store.Kind, store.Form, error) {
 	m, ok := in.version.meaningOf(t)
 	switch {
@@ -300,7 +301,7 @@ func (in *input) form(t Type, kinds *store.Kinds) (store.Kind, store.Form, error
 	return nil, store.Form{}, in.unsupported(t, m)
 }
 
-// partReader adapts an input to store.PartReader, through which a kind's form reads a value.
+// partReader adapts an input to store.PartReader, through which each data type parses its values.
 type partReader input
 
 // Count reads a length.

@@ -28,7 +28,7 @@ type Options struct {
 	Stats bool
 }
 
-// Report is what was found.
+// Report holds the results of checking an RDB file.
 type Report struct {
 	Sound bool
 	// Bytes is the size of the snapshot, up to its end or to the first corruption.
@@ -55,19 +55,19 @@ func (r *Report) Keys() uint64 { return r.keys }
 // Functions is how many libraries of functions the file has.
 func (r *Report) Functions() uint64 { return r.functions }
 
-// checker is a check under way.
+// checker holds the state of checking one RDB file.
 type checker struct {
 	Report
 	o   Options
 	r   *rdb.Reader
 	out io.Writer
-	// db holds the value being checked, under the empty key.
+	// db holds the value being checked, with the empty string as its key.
 	db *store.DB
 	// hash is the hash of the empty key.
 	hash  uint64
 	value store.Entry
 
-	// told records what the method once has already printed.
+	// told records the messages that [checker.once] has already printed.
 	told map[string]bool
 }
 
@@ -146,8 +146,8 @@ func (c *checker) once(format, what string) {
 	}
 }
 
-// obstacle counts and prints an UnsupportedError, and returns nil if the check can continue after it. Other errors are
-// returned unchanged.
+// obstacle counts and prints err if it is an UnsupportedError (data that this server cannot load), and returns nil if
+// the check can continue after it. Other errors are returned unchanged.
 func (c *checker) obstacle(err error) error {
 	refusal, ok := errors.AsType[*rdb.UnsupportedError](err)
 	if !ok {
@@ -161,8 +161,8 @@ func (c *checker) obstacle(err error) error {
 	return err
 }
 
-// load validates a value, or a piece of one, by storing it. Strings need no check, and only its library could check an
-// opaque value.
+// load validates a value, or a piece of one, by storing it. Strings need no check. A module's opaque value is not
+// checked either, since only that module could read it.
 func (c *checker) load(it *rdb.Item) (err error) {
 	switch id, opaque := it.Value.Opaque(); {
 	case opaque && rdb.Advice(id.Name()) != "":

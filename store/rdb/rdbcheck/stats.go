@@ -52,7 +52,7 @@ func (p *profile) measure(en store.Entry) {
 	})
 }
 
-// stats holds the profiles of database 0 and of each database that has keys.
+// stats holds the statistics, by value type, of database 0 and of each database that has keys.
 type stats struct {
 	databases map[int]*[len(columns)]profile
 }
