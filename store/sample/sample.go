@@ -9,9 +9,11 @@ import (
 )
 
 const (
-	// stackWords is the size in words of the bitmap on the stack, which covers any small value under the default limits.
+	// stackWords is the size in 64-bit words of the stack-allocated bitmap. It suffices for any collection that has a
+	// compact encoding under the default limits.
 	stackWords = 8
-	// wordsPerRank is the break-even point: this many bitmap words cost as much as one rank in fromMap.
+	// wordsPerRank is the break-even point between fromBitmap and fromMap: this many bitmap words cost as much as drawing
+	// one number with the map.
 	wordsPerRank = 16
 )
 
