@@ -49,7 +49,7 @@ func (f *sieve) keeps(m packed.Element) bool {
 	return !slices.ContainsFunc(f.sets, func(s Set) bool { return s.Contains(m) != f.in })
 }
 
-// numbers yields the members of an intset that the sieve keeps.
+// numbers yields the members of an intset that pass the filter f.
 func (f *sieve) numbers(ints packed.Intset, yield func(int64) bool) {
 	var room [siftUsual]int64
 	for from := 0; from < ints.Len(); from += len(room) {
@@ -148,8 +148,8 @@ func adopt(ed *store.Edit, table Set) {
 	release(table.v)
 }
 
-// copySifted is AddSifted for a listpack-encoded source, in one step. It does nothing and returns false if the result
-// might need an encoding other than listpack.
+// copySifted does the work of AddSifted (filling a set with the members that pass a filter) in one step, for a
+// listpack-encoded source. It does nothing and returns false if the result might need an encoding other than listpack.
 func copySifted(ed *store.Edit, b block.Block, f sieve) bool {
 	v := ed.Value()
 	keep := f.block(ptable.Bucket{}, b, make([]bool, 0, siftUsual))

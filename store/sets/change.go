@@ -225,7 +225,7 @@ func Clear(ed *store.Edit) {
 	ed.Resize(store.Raw, 0)
 }
 
-// release frees the memory that a body refers to, after emitting the members that running cuts still need.
+// release frees the memory that the set's body refers to, after emitting the members that running snapshots still need.
 func release(v store.Value) {
 	v.Finish()
 	for (Kind{}).Free(v, 1<<20) {

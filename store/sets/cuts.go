@@ -9,7 +9,8 @@ import (
 // cuts tracks the snapshot cuts that are walking the table of a set.
 type cuts struct{ ptable.Cuts }
 
-// Follow implements store.Piecewise. It returns nil for a set that is not a table, which is emitted whole.
+// Follow implements store.Piecewise, so that snapshots can emit a large set piece by piece. It returns nil for a set
+// that is not a hash table, which is emitted whole.
 func (Kind) Follow(v store.Value, save func(cut int, e *store.Element)) store.Cuts {
 	if v.Encoding != store.Hashtable {
 		return nil

@@ -57,7 +57,7 @@ func (Kind) Free(v store.Value, n int) (more bool) {
 	return false
 }
 
-// Copy copies a table, or the long members of a block.
+// Copy duplicates the memory that v refers to: a large set's hash table, or a small set's long members.
 func (Kind) Copy(v store.Value) {
 	switch s := (Set{v}); v.Encoding {
 	case store.Listpack:
@@ -97,7 +97,7 @@ func (Kind) Walk(v store.Value, at uint64, n int, each func(store.Element)) uint
 	}
 }
 
-// WalkNodes is Walk for copying a value: it emits whole buckets if the set is a table.
+// WalkNodes is like Walk, but meant for copying a value: it emits whole buckets if the set is a hash table.
 func (k Kind) WalkNodes(v store.Value, at uint64, n int, each func(store.Element)) uint64 {
 	if v.Encoding != store.Hashtable {
 		return k.Walk(v, at, n, each)

@@ -38,8 +38,8 @@ func (s Set) ints() packed.Intset { return packed.Intset(s.v.Body) }
 
 func (s Set) block() block.Block { return block.At(s.v.Arena, s.v.Body, block.Keys) }
 
-// dense reports whether the set is a block that stores integers in binary. Any other small set's block either has no
-// integer members or is block.Block.Special.
+// dense reports whether the set is a packed block that stores integers in binary. A small set is not dense if it has no
+// integer members, or may have a separately allocated one (block.Block.Special).
 func (s Set) dense() bool {
 	if s.v.Encoding != store.Listpack {
 		return false
@@ -130,7 +130,8 @@ func (s Set) Each(yield func(packed.Element) bool) {
 	}
 }
 
-// blocks yields the blocks of a set whose members are stored as text: a table, or a listpack that is not dense.
+// blocks yields the blocks of a set whose members are stored as text: a hash table, or a listpack with no binary
+// integers.
 func (s Set) blocks(yield func(ptable.Bucket, block.Block) bool) {
 	switch s.v.Encoding {
 	case store.Listpack:
