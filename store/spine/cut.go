@@ -15,12 +15,12 @@ import (
 // Numbers are found by counting. Unmarked nodes keep their order, so a node with j unmarked nodes between the walk and
 // itself has the j-th (from 0) of the numbers not yet emitted.
 
-// CutsMax is how many cuts can walk over a spine at once.
+// CutsMax is how many snapshots (cuts) of a spine can be in progress at once.
 const CutsMax = 5
 
-// Piece is a node as it was when a cut began.
+// Piece is a node as it was when a snapshot cut began.
 type Piece struct {
-	// Number is the node's index when the cut began.
+	// Number is the index that the node had when the snapshot cut began.
 	Number int
 	Run    []byte
 	Count  int
@@ -40,7 +40,8 @@ type Cuts struct {
 	Between func(s Spine)
 
 	running uint8
-	// aborted has a bit for each running cut that emits nothing more and only clears its marks.
+	// aborted has a bit for each aborted snapshot cut that is still walking. Such a cut emits nothing more, and only
+	// clears the skip marks that it left on nodes.
 	aborted uint8
 	walks   [CutsMax]walk
 }
@@ -50,7 +51,7 @@ type walk struct {
 	at int
 	// next is the lowest Piece.Number that has not been emitted.
 	next int
-	// early holds the numbers above next that were emitted out of turn, in ascending order.
+	// early holds, in ascending order, the node numbers above the next field that writes have emitted ahead of the walk.
 	early []int
 }
 
@@ -61,13 +62,14 @@ func (c *Cuts) Begin(cut int) {
 	c.walks[cut] = walk{early: c.walks[cut].early[:0]}
 }
 
-// Abort stops emitting for the cut; Walk must still be called to clear its marks.
+// Abort stops emitting nodes for the given snapshot cut. Walk must still be called, to clear the skip marks that the
+// cut left on nodes.
 func (c *Cuts) Abort(cut int) { c.aborted |= 1 << cut & c.running }
 
 // Running reports whether a cut has more to walk.
 func (c *Cuts) Running(cut int) bool { return c.running>>cut&1 != 0 }
 
-// Walk advances a cut by up to the given number of nodes, and reports whether there is more.
+// Walk advances the given snapshot cut by up to the given number of nodes, and reports whether there is more.
 func (s *Spine) Walk(cut, nodes int) (more bool) {
 	c := s.Cuts
 	w := &c.walks[cut]
@@ -88,7 +90,8 @@ func (s *Spine) Walk(cut, nodes int) (more bool) {
 	return c.Running(cut)
 }
 
-// take returns the j-th (from 0) of the numbers not yet emitted, and records it as emitted.
+// take returns the j-th (from 0) of the node numbers that the snapshot has yet to emit, and records that number as
+// emitted.
 func (w *walk) take(j int) int {
 	number, i := w.next+j, 0
 	for ; i < len(w.early) && w.early[i] <= number; i++ {
@@ -118,7 +121,8 @@ func (s *Spine) save(cut int, n Node, next bool) {
 	s.Cuts.Save(cut, p)
 }
 
-// before must precede a change or removal of n. It emits the node to the cuts that still need it.
+// before must precede a change or removal of n. It emits the node to the snapshots in progress that still need its old
+// contents.
 func (s *Spine) before(n Node) {
 	if s.Cuts == nil || s.Cuts.running == 0 {
 		return
@@ -134,14 +138,15 @@ func (s *Spine) before(n Node) {
 	}
 }
 
-// between calls Cuts.Between, so that cuts can advance in the middle of a long change.
+// between calls Cuts.Between, so that snapshots can advance in the middle of a long change.
 func (s *Spine) between() {
 	if s.Cuts != nil && s.Cuts.Between != nil {
 		s.Cuts.Between(*s)
 	}
 }
 
-// unmarked counts the nodes without the cut's mark, from index from up to but excluding the node to.
+// unmarked counts the nodes that the given snapshot cut has not marked to be skipped. It starts at the index from, and
+// stops before the node to.
 func (s *Spine) unmarked(cut, from int, to Node) (sum int) {
 	for n := s.Nth(from); n != to; n, _ = s.Next(n) {
 		if s.descriptor(n).place>>(markShift+cut)&1 == 0 {
@@ -158,7 +163,7 @@ func (s *Spine) numberForCuts(n Node) int {
 	return s.number(n)
 }
 
-// inserted updates the cuts for the new node n at index number, which none of them may emit.
+// inserted updates the running snapshots for the new node n at index number, which none of them may emit.
 func (s *Spine) inserted(n Node, number int) {
 	if s.Cuts == nil {
 		return
@@ -173,7 +178,7 @@ func (s *Spine) inserted(n Node, number int) {
 	}
 }
 
-// removed adjusts the cuts' positions for the removal of the node at index number.
+// removed adjusts the running snapshots' positions for the removal of the node at index number.
 func (s *Spine) removed(number int) {
 	if s.Cuts == nil {
 		return

@@ -9,7 +9,7 @@ import (
 // The constants of Valkey's rule for when a node is full.
 const (
 	sizeSafety = 8192 // size limit in bytes of a node when Fill is an element count
-	overhead   = 8    // bytes that the rule assumes for a new element's encoding overhead
+	overhead   = 8    // bytes that Valkey assumes for a new element's encoding overhead
 )
 
 // fillSizes are the limits in bytes that a negative Fill stands for.
@@ -78,7 +78,8 @@ func (l *List) add(n Node, text []byte) {
 	packed.Append(l.Run(n)[:0], text)
 }
 
-// into replaces the bytes from..to of n's run with the element text, and adds count to the node's element count.
+// into replaces the range from..to of node n's packed bytes with the element text, and adds count to the node's element
+// count.
 func (l *List) into(n Node, from, to int, text []byte, count int) {
 	packed.Append(l.Open(n, from, to, packed.SizeOf(text), count)[:0], text)
 }
@@ -227,7 +228,8 @@ func (l *List) EachBack(i, n int, emit func(packed.Element) bool) {
 	}
 }
 
-// Search is packed.Want.Search over a list that is not empty.
+// Search calls found with the index of each element that matches want, until found returns false. It examines up to
+// limit elements from the head or, with back, from the tail; indexes count from that end. The list must not be empty.
 func (l *List) Search(want *packed.Want, limit int, back bool, found func(i int) bool) {
 	node, passed := l.First(), 0
 	if back {
@@ -315,7 +317,7 @@ func (l *List) deleteIn(node Node, want *packed.Want, n int, back bool) (removed
 	if !ok {
 		return 0
 	}
-	// This empty edit preserves the node for cuts and expands it, so that its run may be written to.
+	// This empty edit lets running snapshots save the node and decompresses it, so that its bytes may be written to.
 	l.Edit(node, 0, 0, nil, 0)
 	from, to, removed := want.Squeeze(l.Run(node), first, n, back)
 	l.Edit(node, from, to, nil, -removed)
@@ -346,8 +348,8 @@ func (l *List) insertAt(i int, text []byte, after bool) {
 	l.into(n, at, at, text, 1)
 }
 
-// insertBeside inserts text at index k of node n, which cannot accept it: into a neighbour, into a new node at place,
-// or after splitting n.
+// insertBeside inserts text that belongs at index k of node n when n cannot accept it. The text goes into a neighbour
+// or into a new node at place, or else n is split first.
 func (l *List) insertBeside(n, place Node, k int, edge, after bool, text []byte) {
 	large := l.large(len(text))
 	switch {
@@ -375,7 +377,7 @@ func (l *List) insertBeside(n, place Node, k int, edge, after bool, text []byte)
 			l.into(l.Nth(number+1), 0, 0, text, 1)
 			l.joinRound(number)
 		} else {
-			// The part before the insertion point counts as the new node, so merging is centred on the other part.
+			// The half before the insertion point counts as the newly split-off node, so try merges around the other half.
 			n = l.Nth(number)
 			l.into(n, l.Size(n), l.Size(n), text, 1)
 			l.joinRound(number + 1)
@@ -417,7 +419,8 @@ func (l *List) join(i int) bool {
 	if l.Plain(n) || l.Plain(m) || l.Exceeds(size, l.Count(n)+l.Count(m)) {
 		return false
 	}
-	l.expand(m) // Otherwise Run(m) would use the shared buffer, which emitting n to a cut could overwrite.
+	// Otherwise Run(m) would decompress into the shared buffer, which Edit could overwrite when it passes n to a snapshot.
+	l.expand(m)
 	l.Edit(n, l.Size(n), l.Size(n), l.Run(m), l.Count(m))
 	l.Remove(m)
 	return true

@@ -27,14 +27,15 @@ func newArena(t testing.TB) *mem.Arena {
 	return a
 }
 
-// piece is a node as a cut has emitted it.
+// piece is a node as a point-in-time walk has emitted it.
 type piece struct {
 	run   string
 	count int
 	plain bool
 }
 
-// machine runs operations on a list and on a slice, while cuts are in progress.
+// machine runs the same operations on a list and on a slice that models it, while point-in-time walks (store.Store.Cut)
+// are in progress.
 type machine struct {
 	t     testing.TB
 	a     *mem.Arena
@@ -172,7 +173,7 @@ func (m *machine) trim(at, n, keep int) {
 	m.model = slices.Delete(m.model, from, from+n)
 }
 
-// cuts begins, walks or aborts a cut.
+// cuts begins, advances or aborts the point-in-time walk with the number cut.
 func (m *machine) cuts(cut, size int) {
 	c := m.list.Cuts
 	switch {

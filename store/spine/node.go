@@ -5,10 +5,10 @@ import (
 	"valkey/store/mem"
 )
 
-// nodeHead begins a node's memory. Free bytes, the run and more free bytes follow it. A plain node (one large element)
-// has no head and no free bytes.
+// nodeHead begins a node's memory. It is followed by free bytes, the packed elements, and more free bytes. A plain node
+// (one large element) has no head and no free bytes.
 type nodeHead struct {
-	// start is the offset of the run, counted from the end of the head.
+	// start is the offset of the node's packed elements, counted from the end of the nodeHead.
 	start uint32
 	// room is the node's capacity: all bytes after the head.
 	room uint32
@@ -97,8 +97,8 @@ func (s *Spine) Make(n Node, size, count int, plain bool, id [2]uint64) Node {
 	return n
 }
 
-// place points n at a new allocation with a capacity of at least room bytes, in which the run begins at offset start.
-// The caller frees the old allocation.
+// place points n at a new allocation with a capacity of at least room bytes, in which the packed elements begin at
+// offset start. The caller frees the old allocation.
 func (s *Spine) place(n Node, room, start int) {
 	room = mem.Cap(nodeHeadBytes+room) - nodeHeadBytes
 	r := s.take(nodeHeadBytes + room)
@@ -116,14 +116,14 @@ func (s *Spine) Remove(n Node) {
 	s.remove(n)
 }
 
-// Edit replaces the bytes from..to of n's run by with, and adds count to the node's element count. with must not point
-// into the node.
+// Edit replaces the range from..to of n's packed bytes by the argument with, which must not point into the node. It
+// adds count to the node's element count.
 func (s *Spine) Edit(n Node, from, to int, with []byte, count int) {
 	copy(s.Open(n, from, to, len(with), count), with)
 }
 
-// Open is like Edit, but replaces the range with by uninitialized bytes and returns them. The caller must write all of
-// them before any other operation.
+// Open is like Edit, but replaces the range from..to with uninitialized bytes, as many as the argument by says, and
+// returns them. The caller must write all of them before any other operation.
 func (s *Spine) Open(n Node, from, to, by, count int) []byte {
 	s.before(n)
 	s.expand(n)
@@ -151,8 +151,8 @@ func (s *Spine) Open(n Node, from, to, by, count int) []byte {
 	return s.Run(n)[from : from+by]
 }
 
-// rebuild reallocates n for an edit that replaces from..to with by bytes. A growing node gets spare capacity on the
-// side of the edit.
+// rebuild reallocates n for an edit that replaces the range from..to with new bytes, as many as the argument by says. A
+// growing node gets spare capacity on the side of the edit.
 func (s *Spine) rebuild(n Node, from, to, by int) {
 	run := s.Run(n)
 	old, bytes := s.nodeRef(n), s.memory(n)

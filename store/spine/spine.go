@@ -60,7 +60,8 @@ const (
 
 // descriptor locates a node and has its size. The narrow form has no ID.
 type descriptor struct {
-	// place holds the node's 40-bit reference, five cut marks, plainBit, compressedBit and denseBit.
+	// place holds the node's 40-bit reference, five mark bits (one for each snapshot that may be running), plainBit,
+	// compressedBit and denseBit.
 	place uint64
 	// sums holds the node's size in bytes in its low 32 bits, and its element count in the high 32.
 	sums uint64
@@ -83,7 +84,7 @@ type Spine struct {
 	a   *mem.Arena
 	ref mem.Ref
 
-	// Cuts tracks the cuts that are walking this spine, or is nil.
+	// Cuts tracks the point-in-time snapshots that are reading this spine, or is nil.
 	Cuts *Cuts
 
 	// room is the buffer into which Run decompresses a node.
