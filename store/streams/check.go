@@ -9,7 +9,8 @@ import (
 	"valkey/store/packed"
 )
 
-// checker is a cursor over an untrusted run, whose individual elements are well formed but whose structure may not be.
+// checker is a cursor over the listpack elements of an untrusted stream node. Each element is well formed, but together
+// they may not form valid entries.
 type checker struct {
 	cursor
 	bad bool
@@ -28,7 +29,7 @@ func (c *checker) int() int64 {
 	return c.cursor.int()
 }
 
-// skip skips n elements. It sets c.bad if n is negative or the run ends first.
+// skip skips n listpack elements. It sets c.bad if n is negative or the node ends first.
 func (c *checker) skip(n int64) {
 	for c.bad = c.bad || n < 0; n > 0 && !c.bad; n-- {
 		if c.bad = c.at == len(c.run); !c.bad {
@@ -37,7 +38,7 @@ func (c *checker) skip(n int64) {
 	}
 }
 
-// sound reports whether a run is a valid stream node.
+// sound reports whether run, a sequence of listpack elements, is a valid stream node.
 func sound(run []byte) bool {
 	c := checker{cursor: cursor{run: run}}
 	live := c.int()

@@ -7,8 +7,8 @@ import (
 	"valkey/store/packed"
 )
 
-// Commands emits an XADD for each entry, then an XSETID for the stream's metadata. Groups are restored with the
-// skeleton instead; see InSkeleton.
+// Commands emits an XADD for each entry, then an XSETID for the stream's metadata. No commands can rebuild consumer
+// groups, so a RESTORE carries them instead; see InSkeleton.
 func (Kind) Commands(key []byte, batch []store.Element, emit func(argv ...[]byte)) {
 	for i := range batch {
 		switch e := &batch[i]; e.Tag {

@@ -23,28 +23,33 @@ type cuts struct {
 	s      Stream
 	save   func(cut int, e *store.Element)
 	orders [store.CutsMax]order
-	// copied is, for each cut, the bytes held in its order and its sections.
+	// copied is, for each snapshot, how many bytes are buffered for it in orders and rest.
 	copied [store.CutsMax]int
 }
 
-// order buffers a cut's nodes until they can be emitted in ID order, since a write saves its node ahead of the walk.
+// order buffers stream nodes for one snapshot until they can be emitted in ID order. A write copies the node that it
+// changes before the snapshot has reached that node.
 type order struct {
-	// kept holds the saved nodes, sorted by ID.
+	// kept holds copies of the stream nodes that the snapshot has yet to emit, sorted by ID.
 	kept []store.Element
-	// due is how many leading nodes of kept can be emitted, because no unsaved node precedes them.
+	// due is how many nodes at the start of kept can be emitted now, because every earlier node of the stream has been
+	// emitted or copied.
 	due   int
 	spare []byte
 }
 
-// section is one stretch of the data that follows the nodes in a file: some metadata, then one pending queue.
+// section is one stretch of the data that follows a stream's nodes in an RDB file: some metadata, then the pending
+// entries of one group or consumer.
 type section struct {
-	// noted is the output that awaits the section's turn: the metadata before the queue, then the queue's saved runs.
+	// noted is the output that is buffered until the snapshot reaches this section: the metadata, then the pending entries
+	// that have been copied so far.
 	noted []recorder
-	// queue is nil in the last section.
+	// queue tracks the snapshot's progress through the section's pending entries. It is nil in the last section, which has
+	// only metadata.
 	queue *queueCuts
 }
 
-// queueCuts tracks the cuts that are walking one pending queue.
+// queueCuts tracks the snapshots that are walking the pending entries of one group or consumer.
 type queueCuts struct {
 	spine.Cuts
 	of *cuts
@@ -74,7 +79,7 @@ func (c *cuts) saveNode(cut int, p spine.Piece) {
 	}
 }
 
-// emitDue emits the first node in the cut's order.kept.
+// emitDue emits the first of the stream nodes that were copied for snapshot number cut.
 func (c *cuts) emitDue(cut int) {
 	o := &c.orders[cut]
 	c.save(cut, &o.kept[0])
@@ -83,7 +88,7 @@ func (c *cuts) emitDue(cut int) {
 	o.kept, o.due = o.kept[1:], o.due-1
 }
 
-// nextNode emits at most one node, and reports whether there are more.
+// nextNode emits at most one stream node to snapshot number cut, and reports whether there are more.
 func (c *cuts) nextNode(sp *spine.Spine, cut int) (more bool) {
 	o := &c.orders[cut]
 	if o.due > 0 {
@@ -101,7 +106,8 @@ func (c *queueCuts) saveRun(cut int, p spine.Piece) {
 	c.of.copied[cut] += len(r)
 }
 
-// Begin begins a cut.
+// Begin starts snapshot number cut of the stream. It copies the metadata at once; nodes and pending entries are emitted
+// later.
 func (c *cuts) Begin(cut int) {
 	c.nodes.Begin(cut)
 	var r recorder
@@ -128,10 +134,11 @@ func (c *cuts) follow(q queue) *queueCuts {
 	return qc
 }
 
-// Running reports whether a cut has more to walk.
+// Running reports whether snapshot number cut has more of the stream to emit.
 func (c *cuts) Running(cut int) bool { return len(c.rest[cut]) > 0 }
 
-// Walk advances a cut by about n/walkNodes nodes or queue runs.
+// Walk advances snapshot number cut by about n/walkNodes steps. A step emits one stream node or one run of pending
+// entries.
 func (c *cuts) Walk(v store.Value, cut, n int) (more bool) {
 	for sp := Of(v).spine(); c.nextNode(&sp, cut); {
 		n -= walkNodes
@@ -154,7 +161,7 @@ func (c *cuts) Walk(v store.Value, cut, n int) (more bool) {
 	return c.Running(cut)
 }
 
-// walkNodes is the cost of copying one node, in elements of a walk's budget.
+// walkNodes is the cost of copying one stream node, counted in elements against the budget of a snapshot step.
 const walkNodes = 16
 
 // Copied implements store.Copying.
@@ -165,7 +172,7 @@ func (c *cuts) Copied() (n int) {
 	return n
 }
 
-// Abort stops emitting for the cut, and drops its copies.
+// Abort stops emitting for snapshot number cut, and drops the data that was copied for it.
 func (c *cuts) Abort(cut int) {
 	c.nodes.Abort(cut)
 	c.orders[cut], c.copied[cut] = order{}, 0
@@ -177,7 +184,7 @@ func (c *cuts) Abort(cut int) {
 	}
 }
 
-// queue returns the pending queue with the given root, attached to any cuts that are walking it.
+// queue returns the list of pending entries with the given root, attached to any snapshots that are walking it.
 func (s Stream) queue(root mem.Ref, ofConsumer bool) queue {
 	if s.cuts != nil {
 		if qc := s.cuts.queues[root]; qc != nil {
@@ -187,7 +194,7 @@ func (s Stream) queue(root mem.Ref, ofConsumer bool) queue {
 	return queue{spine.At(s.a, root), ofConsumer}
 }
 
-// finish saves, in one step, all that running cuts still need of q. Call it before freeing the queue.
+// finish emits, in one step, all the entries of q that running snapshots still need. Call it before freeing the queue.
 func (s Stream) finish(q queue) {
 	if q.Cuts == nil {
 		return
@@ -198,7 +205,7 @@ func (s Stream) finish(q queue) {
 	delete(s.cuts.queues, q.Ref())
 }
 
-// recorder is a store.PartWriter that records the parts of a value, for replay to write later.
+// recorder is a store.PartWriter that buffers what is written to it, so that [replay] can write it out later.
 type recorder []byte
 
 // The kinds of recorded parts.
@@ -228,7 +235,7 @@ func (r *recorder) Raw(p []byte) { r.part(partRaw, uint64(len(p)), p) }
 // Word records n as eight little-endian bytes.
 func (r *recorder) Word(n uint64) { r.Raw(binary.LittleEndian.AppendUint64(make([]byte, 0, 8), n)) }
 
-// Listpack records a run as a listpack.
+// Listpack records run, a sequence of count packed elements, as a listpack.
 func (r *recorder) Listpack(run []byte, count int) { r.Text(packed.AppendListpack(nil, run, count)) }
 
 // replay writes the parts recorded in b, a recorder's content, to w.

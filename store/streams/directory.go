@@ -14,7 +14,8 @@ import (
 // holds the name.
 type directory[T any] struct{ tree mem.Ref }
 
-// entryAt returns the offset of a record's tree entry, in the arena's units of 8 bytes.
+// entryAt returns the offset, within a directory record, of the tree entry that follows the T. The unit is the arena's,
+// 8 bytes.
 func entryAt[T any]() mem.Ref {
 	var record T
 	return mem.Ref(unsafe.Sizeof(record) / 8)

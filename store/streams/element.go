@@ -24,13 +24,13 @@ const (
 	// tagConsumer is a consumer with some of its pending entries: Key is its name; Value holds its seen and active times,
 	// the length of the group's name, that name, and the entries. Num is how many of its entries were in earlier elements.
 	tagConsumer
-	// tagRest is a piece of the data that follows the nodes in a file, emitted only by cuts: Value is a recorder's
-	// content.
+	// tagRest is a piece of the data that follows the nodes in an RDB file. Only snapshots emit it. Value holds the bytes
+	// of a [recorder].
 	tagRest
-	// tagWindow is the deduplication Window: Value has its two numbers, encoded like an ID. tagMessage is a message of the
-	// producer named Key: Value is the ID of its entry, then its name. Both come only from files and notes (note.go),
-	// never from Walk.
+	// tagWindow is the deduplication Window: Value has its two numbers, encoded like an ID. Like tagMessage, it comes
+	// only from files and from the special XACK commands of note.go, never from Walk.
 	tagWindow
+	// tagMessage is a message remembered for deduplication: Key is its producer; Value is its entry's ID, then its name.
 	tagMessage
 )
 
@@ -41,7 +41,7 @@ const (
 	pendingBytes  = idBytes + 8 + 8
 	pendingOfOne  = 64 // most pending entries in one tagConsumer element
 	numUnknown    = 1
-	nodeEntriesUp = 1 // least cost of a node in a walk's budget, even if it is empty
+	nodeEntriesUp = 1 // least cost of a node in Walk's element budget, even if the node is empty
 )
 
 var (

@@ -8,7 +8,7 @@ type Finder struct {
 
 	stream Stream
 	sought ID
-	// on says that Range is positioned at the first entry whose ID is at least sought.
+	// on says that Range is positioned at the first entry whose ID is at least f.sought.
 	on bool
 }
 

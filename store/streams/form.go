@@ -27,14 +27,14 @@ var forms = []store.Form{
 	{Code: form88, Redis: true, Read: reader(form88)},
 }
 
-// Forms returns the form that is written, followed by those that are only read.
+// Forms returns the RDB encoding that is written, followed by those that are only read.
 func (Kind) Forms() []store.Form { return forms }
 
 func reader(form byte) func(store.PartReader, func(store.Element) error) error {
 	return func(r store.PartReader, add func(store.Element) error) error { return read(r, form, add) }
 }
 
-// Form returns form72, for every value and version.
+// Form returns the RDB encoding of Redis 7.2 (form72), for every value and RDB version.
 func (Kind) Form(store.Value, int) store.Form { return forms[0] }
 
 func write(w store.PartWriter, v store.Value) {
@@ -102,7 +102,7 @@ func (g Group) write(w store.PartWriter, entries func(queue)) {
 	}
 }
 
-// writeRun writes the pending entries of a run; for a consumer's queue, only their IDs.
+// writeRun writes the pending entries that are packed in run; for a consumer's queue, it writes only their IDs.
 func (q *queue) writeRun(w store.PartWriter, base ID, run []byte) {
 	b := make([]byte, 0, idBytes+8)
 	for len(run) > 0 {
@@ -150,7 +150,8 @@ func read(r store.PartReader, form byte, add func(store.Element) error) error {
 	return err
 }
 
-// readDedup reads the window, the producers with their messages, and two statistics that are not kept.
+// readDedup reads the state of idempotent XADD: the deduplication window, the producers with their messages, and two
+// statistics that are not kept.
 func readDedup(r store.PartReader, add func(store.Element) error) error {
 	var numbers [3]uint64 // seconds, messages, producers
 	if err := readNumbers(r, numbers[:]); err != nil {
@@ -263,8 +264,8 @@ type pendings struct {
 	all   []Pending
 	owned int
 
-	// hasReleased and the two times record the consumer ReleasedName, which form88 emits last, once the released entries
-	// are known.
+	// hasReleased and the two times below describe the placeholder consumer ReleasedName. The reader of Redis 8.8's format
+	// emits that consumer last, once the entries that XNACK has released are known.
 	hasReleased                  bool
 	releasedSeen, releasedActive int64
 }

@@ -16,9 +16,10 @@ type group struct {
 	read      int64
 	pending   mem.Ref
 	consumers directory[consumer]
-	// numbers maps consumer numbers to records. Unused slots form a free list, each linking to the next as spare does.
+	// numbers maps consumer numbers to their records. The unused elements form a free list that starts at spare; each
+	// holds 1 + the next unused number, or 0.
 	numbers vector
-	// spare is the head of that free list: 1 + an unused consumer number, or 0 if there is none.
+	// spare is the head of the free list in numbers: 1 + an unused consumer number, or 0 if there is none.
 	spare uint64
 
 	// deliveries indexes all pending entries by delivery time, if indexed is set; see Stalest.
@@ -59,7 +60,7 @@ type Consumer struct {
 }
 
 // In returns a view of the group for changing it within ed. Never write through a view from before the edit began: it
-// would not notify the cuts that the edit has attached to the value.
+// would not notify the running snapshots that the edit has attached to the value.
 func (g Group) In(ed *store.Edit) Group { return Group{Open(ed), g.ref} }
 
 // Stream returns the stream of the group.
@@ -134,7 +135,8 @@ func (g Group) Destroy(ed *store.Edit) {
 	ed.Drop(store.StreamNodes, binary.LittleEndian.AppendUint64(nil, uint64(gone.ref)))
 }
 
-// outside returns the memory that the group's record refers to.
+// outside returns how many bytes the group takes besides its own record: for its pending entries, consumers and
+// indexes.
 func (g Group) outside() int {
 	r, q := g.rec(), g.queue()
 	own := q.Bytes() + r.numbers.bytes() + r.deliveries.bytes(g.s.a, nil)

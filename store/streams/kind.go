@@ -57,7 +57,7 @@ func (s Stream) drain(n int) bool {
 	return sp.Drain(n)
 }
 
-// Copy duplicates the stream's nodes, groups and dedup record.
+// Copy duplicates the stream's nodes, its groups, and its record of recent messages for XADD IDMP.
 func (Kind) Copy(v store.Value) {
 	from := Of(v)
 	used := from.a.Used()
@@ -92,7 +92,8 @@ func (g Group) copied() group {
 	return to
 }
 
-// Compact moves the entry nodes. Pending queues are left alone, since normal use rewrites them run by run anyway.
+// Compact moves the nodes that hold the stream's entries. Pending entries lists (PELs) are left alone, since normal use
+// rewrites them block by block anyway.
 func (Kind) Compact(v store.Value, at uint64, n int) (next uint64) {
 	sp := Of(v).spine()
 	return sp.Compact(at, n)

@@ -19,7 +19,7 @@ func TestKind(t *testing.T) {
 			return streams.Walked(ed.Value())
 		},
 		Big:       streams.OneEntry,
-		Unordered: true, // A cut that takes the stream in pieces may emit it in another order.
+		Unordered: true, // A snapshot that reads the stream piecewise may emit it in another order.
 		Count:     streams.Live,
 		Samples:   []kindtest.Sample{{Payload: payload, Elements: has}},
 	})

@@ -16,7 +16,8 @@ const (
 	flagTombstone = 1
 	flagSame      = 2 // the entry has the head's field names
 
-	// An element whose first byte is below smallInt is that number, and takes two bytes in all.
+	// A listpack element whose first byte is below smallInt is an integer with that byte's value. With its one-byte
+	// trailer it takes two bytes.
 	smallInt = 1 << 7
 
 	entryFixed = 3 // elements before an entry's fields: flags, ms and seq

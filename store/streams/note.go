@@ -10,8 +10,9 @@ import (
 	"valkey/store/mem"
 )
 
-// Valkey's formats cannot hold a stream's dedup record, so it travels in ways that Valkey ignores. In a snapshot it is
-// the form's Extra. In the AOF and the replication stream it is a "note": an XACK for a group that does not exist.
+// Valkey's formats cannot hold a stream's record of messages for deduplication, so it travels in ways that Valkey
+// ignores. In a snapshot it is written as store.Form.Extra. In the AOF and the replication stream it is a "note": an
+// XACK for a group that does not exist.
 //
 //	XACK key #idmp:<length of producer>:<producer><message> <ID of the entry>
 //	XACK key #idmp-window <seconds>-<messages>
@@ -20,18 +21,21 @@ const (
 	windowNote  = "#idmp-window"
 )
 
-// MessageNote returns the command that makes a replica or an AOF replay call Remember for a message.
+// MessageNote returns the command that makes a replica or an AOF replay record a producer's message for deduplication;
+// see [Stream.Remember].
 func MessageNote(key, producerName, messageName []byte, id ID) [][]byte {
 	group := fmt.Appendf(nil, "%s%d:%s%s", messageNote, len(producerName), producerName, messageName)
 	return words("XACK", key, group, id)
 }
 
-// WindowNote returns the command that makes a replica or an AOF replay call SetWindow.
+// WindowNote returns the command that makes a replica or an AOF replay set the stream's deduplication window; see
+// SetWindow.
 func WindowNote(key []byte, w Window) [][]byte {
 	return words("XACK", key, windowNote, ID{uint64(w.Seconds), uint64(w.Messages)})
 }
 
-// ReadNote decodes the group and ID of an XACK into an element for Kind.Add. ok is false if they are not a valid note.
+// ReadNote decodes the group and ID of an XACK that carries deduplication state (see MessageNote and WindowNote) into
+// an element for Kind.Add. ok is false if they do not hold valid state.
 func ReadNote(group []byte, id ID) (e store.Element, ok bool) {
 	if string(group) == windowNote {
 		return windowElement(id.Ms, id.Seq)
@@ -58,9 +62,9 @@ func messageElement(producerName, messageName []byte, id ID) store.Element {
 	return store.Element{Tag: tagMessage, Key: producerName, Value: append(id.appendBinary(nil), messageName...)}
 }
 
-// writeExtra encodes the dedup record: the window, encoded like an ID, and then for each message within the window its
-// entry's ID and the length-prefixed names of producer and message. It returns nil for a default window without
-// messages.
+// writeExtra encodes the stream's deduplication state: the window, encoded like an ID, and then for each message within
+// the window its entry's ID and the length-prefixed names of producer and message. It returns nil for a default window
+// without messages.
 func writeExtra(v store.Value) []byte {
 	s := Of(v)
 	if s.root().dedup == 0 {

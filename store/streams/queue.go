@@ -29,9 +29,10 @@ func (p *Pending) CountDelivery() {
 	}
 }
 
-// queue is a pending entries list (PEL), sorted by ID and stored as runs of packed elements under a spine. Each entry
-// is one short string element, so that a search skips it in one step. It consists of five varints: the two parts of its
-// ID relative to the run's ID, its delivery time relative to its ID, its delivery count and its consumer.
+// queue is a pending entries list (PEL), sorted by ID. It is stored in packed blocks, called runs, which a
+// [spine.Spine] indexes. Each entry is one short string element, so that a search skips it in one step. It consists of
+// five varints: the two parts of its ID relative to the run's ID, its delivery time relative to its ID, its delivery
+// count and its consumer.
 //
 // Each entry is stored in full in two queues, its group's and its consumer's, so either can be read without the other.
 type queue struct {
@@ -49,7 +50,8 @@ const (
 	entryRoom = 5*binary.MaxVarintLen64 + 2
 )
 
-// run is a buffer for the decoded entries of a run, plus one, while the run is split, joined or rewritten.
+// run is a buffer for the decoded entries of one run (a packed block of the queue), with room for one more. It is used
+// while the block is split, joined or rewritten.
 type run [queueRun + 1]Pending
 
 func appendEntry(b []byte, base ID, p *Pending) []byte {
@@ -100,7 +102,7 @@ func lastEntry(run []byte) []byte { return run[len(run)-packed.LastSize(run):] }
 type entryLocation struct {
 	node    spine.Node
 	at, end int
-	// before says that the ID precedes all runs.
+	// before says that the ID is lower than that of every run (packed block) in the queue.
 	before bool
 }
 
@@ -239,7 +241,8 @@ func (q *queue) join(n spine.Node) {
 	}
 	var room run
 	q.rewrite(n, q.list(m, q.list(n, room[:0])))
-	q.Remove(m) // This must come last: it may join the spine's segments, which invalidates n.
+	// This must come last: it may merge segments of the underlying spine (the list of nodes), which invalidates n.
+	q.Remove(m)
 }
 
 // drain frees about *budget entries, and finally the queue itself. It reports whether there is more.
@@ -276,7 +279,7 @@ func (q *queue) write(n spine.Node, list []Pending) spine.Node {
 	return q.Insert(n, room.pack(list), len(list), false, list[0].ID.words())
 }
 
-// rewrite replaces the entries of the run n with list.
+// rewrite replaces the entries packed in node n with list.
 func (q *queue) rewrite(n spine.Node, list []Pending) {
 	var room packedRun
 	q.Edit(n, 0, q.Size(n), room.pack(list), len(list)-q.Count(n))

@@ -6,8 +6,8 @@ import (
 	"valkey/store"
 )
 
-// InSkeleton reports whether e is a group or a consumer. Commands cannot rebuild those: none creates a pending entry
-// for a deleted message, or sets when a consumer was last seen.
+// InSkeleton reports whether e is a group or a consumer, which must be rebuilt with RESTORE. Other commands cannot do
+// that: none creates a pending entry for a deleted message, or sets when a consumer was last seen.
 func (Kind) InSkeleton(e *store.Element) bool { return e.Tag == tagGroup || e.Tag == tagConsumer }
 
 // WriteSkeleton writes a stream that has groups and has never had an entry, so that XADD accepts any ID.
@@ -19,7 +19,7 @@ func (Kind) WriteSkeleton(w store.PartWriter, parts []store.Element) {
 		}
 	}
 	w.Raw([]byte{form72})
-	const zeros = 9 // nodes, length, the last, first and highest deleted ID, entries added
+	const zeros = 9 // node count, length, entries added, and two each for the last, first and highest deleted ID
 	for range zeros {
 		w.Number(0)
 	}

@@ -6,10 +6,11 @@ import (
 	"valkey/store/mem"
 )
 
-// A group can have an index of its pending entries by delivery time. It takes four times the memory of the queues, so
-// it is built only when Stalest first needs it, and is neither copied nor saved.
+// A group can have an index of its pending entries by delivery time. It takes four times the memory of the pending
+// entry lists, so it is built only when Stalest first needs it, and is neither copied nor saved.
 
-// delivery is a record of the index. It is empty, since its name holds all the data; see deliveryName.
+// delivery is a record in a group's index of pending entries by delivery time. It is empty, since its key holds all the
+// data; see deliveryName.
 type delivery struct{}
 
 const (
@@ -17,7 +18,8 @@ const (
 	timeMax   = 1<<(8*timeBytes) - 1
 )
 
-// deliveryName returns p's key in the index: its delivery time, then its ID, both big-endian so that keys sort by time.
+// deliveryName returns p's key in the index of pending entries: its delivery time, then its ID, both big-endian so that
+// keys sort by time.
 func deliveryName(p Pending) (name [timeBytes + idBytes]byte) {
 	binary.BigEndian.PutUint64(name[:], uint64(min(max(p.At, 0), timeMax))<<(64-8*timeBytes))
 	p.ID.appendBinary(name[:timeBytes])
@@ -25,7 +27,7 @@ func deliveryName(p Pending) (name [timeBytes + idBytes]byte) {
 }
 
 // Stalest yields the pending entries in order of delivery time, oldest first. The group must not change meanwhile. The
-// call may build the index, so it counts as a change of the stream.
+// call may build an index by delivery time, so it counts as a change of the stream.
 func (g Group) Stalest(yield func(Pending) bool) {
 	a := g.s.a
 	r := g.rec()
@@ -45,7 +47,8 @@ func (g Group) Stalest(yield func(Pending) bool) {
 	})
 }
 
-// put adds p to the group's queue and index, or replaces the entry with the same ID and returns the old entry.
+// put adds p to the group's pending entries and their index by delivery time. If an entry has the same ID, put replaces
+// and returns it.
 func (g Group) put(p Pending) (old Pending, found bool) {
 	all := g.queue()
 	if old, found = all.put(p); found {
@@ -55,7 +58,7 @@ func (g Group) put(p Pending) (old Pending, found bool) {
 	return old, found
 }
 
-// remove takes an entry out of the group's queue and index.
+// remove takes an entry out of the group's pending entries and their index by delivery time.
 func (g Group) remove(id ID) (old Pending, found bool) {
 	all := g.queue()
 	if old, found = all.remove(id); found {

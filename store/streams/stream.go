@@ -36,7 +36,7 @@ type root struct {
 	bytes  uint64
 	nodes  mem.Ref
 	groups directory[group]
-	// dedup refers to the dedup record, or is 0 if there is none.
+	// dedup refers to the record of idempotent producers' recent messages (XADD IDMP), or is 0 if there is none.
 	dedup mem.Ref
 }
 
@@ -49,7 +49,7 @@ const (
 type Stream struct {
 	a      *mem.Arena
 	limits *store.Limits
-	// cuts tracks the cuts that are emitting the stream in pieces, or is nil.
+	// cuts tracks the running snapshots that are emitting the stream in pieces, or is nil.
 	cuts *cuts
 	ref  mem.Ref
 }

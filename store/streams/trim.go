@@ -17,8 +17,9 @@ type Trim struct {
 	// AtMost limits how many entries one call removes; 0 means no limit.
 	AtMost int64
 
+	// Acked keeps the entries that a consumer group still needs (see Referenced), and removes later ones instead.
 	// If Acked or Gone is set, entries are removed one by one, and Whole does not apply.
-	Acked bool     // keeps Referenced entries, and removes later ones in their place
+	Acked bool
 	Gone  func(ID) // is called with each removed ID, and must not change the stream
 }
 
@@ -83,7 +84,7 @@ func removeNode(sp *spine.Spine, n spine.Node) (next spine.Node, ok bool) {
 	return sp.Search(id)
 }
 
-// trimsNode reports whether t covers all entries of the node n, which has live entries that are not deleted.
+// trimsNode reports whether t removes all entries of the node n. live is the number of undeleted entries in n.
 func (s Stream) trimsNode(t *Trim, sp *spine.Spine, n spine.Node, live int64) bool {
 	if !t.ByID {
 		return int64(s.root().length)-live >= t.Max
