@@ -8,20 +8,22 @@ import (
 	"valkey/store/mem"
 )
 
-// A cut of a tree is a snapshot of its entries, emitted while writes continue. The unit is the leaf: the walk goes from
-// leaf to leaf. A change to a leaf first emits its entries that the walk has not reached, and marks the leaf. A mark
-// says that nothing more of the leaf is to be emitted; only leaves with an entry ahead of the walk have one.
+// A cut of a tree is a snapshot of its entries, emitted while writes continue. A walk emits them leaf by leaf. Before a
+// leaf is changed, those of its entries that the walk has not reached are emitted, and the leaf is marked so that
+// nothing more is emitted from it. Only a leaf with an entry ahead of the walk can be marked.
 
-// CutsMax is how many cuts can walk over a tree at once.
+// CutsMax is how many cuts (point-in-time snapshots) of a tree can be in progress at once.
 const CutsMax = 5
 
 // Cuts tracks the cuts (snapshots in progress) of one tree. The zero value is ready to use once Save is set.
 type Cuts struct {
-	// Save receives each entry that a cut emits. It must not change the tree, and the entry is valid only during the call.
+	// Save receives each entry that a cut (a point-in-time snapshot) emits. It must not change the tree, and the entry is
+	// valid only during the call.
 	Save func(cut int, r mem.Ref)
 
 	running uint8
-	// aborted has a bit for each running cut that emits nothing more and only clears its marks.
+	// aborted has a bit for each aborted snapshot (cut). Its walk emits nothing more, and only clears its marks on the
+	// leaves.
 	aborted uint8
 	passed  [CutsMax]cursor
 }
@@ -41,10 +43,11 @@ func (c *Cuts) Begin(cut int) {
 	c.passed[cut].any = false
 }
 
-// Abort stops emitting for the cut; Walk must still be called to clear its marks.
+// Abort makes the snapshot numbered cut emit no more entries. Walk must still be called, to clear the marks that the
+// snapshot has left on leaves.
 func (c *Cuts) Abort(cut int) { c.aborted |= 1 << cut & c.running }
 
-// Running reports whether a cut has more to walk.
+// Running reports whether the snapshot numbered cut is still in progress.
 func (c *Cuts) Running(cut int) bool { return c.running>>cut&1 != 0 }
 
 // ahead reports whether the cut's walk has yet to reach entry r.
@@ -54,7 +57,7 @@ func (t *Tree) ahead(cut int, r mem.Ref) bool {
 	return !p.any || key > p.key || key == p.key && bytes.Compare(Member(t.a, r), p.member) > 0
 }
 
-// Walk advances a cut by about the given number of entries, and reports whether there is more.
+// Walk advances the snapshot numbered cut by about the given number of entries, and reports whether there is more.
 func (t *Tree) Walk(cut, entries int) (more bool) {
 	c := t.Cuts
 	for entries > 0 && c.Running(cut) {
@@ -99,14 +102,14 @@ func (t *Tree) save(cut int, r mem.Ref) {
 	}
 }
 
-// done reports whether the cut's walk has passed every entry of leaf r.
+// done reports whether the walk of the snapshot numbered cut has passed every entry of leaf r.
 func (t *Tree) done(cut int, r mem.Ref) bool {
 	n := int(t.leaf(r).count)
 	return n == 0 || !t.ahead(cut, t.at(r, n-1))
 }
 
-// beforeChange must precede a change to leaf r, and emits the leaf to the cuts that still need it. comes is the entry
-// being inserted, or zero for a removal.
+// beforeChange must precede a change to leaf r, and emits the leaf to the snapshots (cuts) that still need it. comes is
+// the entry being inserted, or zero for a removal.
 func (t *Tree) beforeChange(r, comes mem.Ref) {
 	if t.Cuts == nil {
 		return
@@ -121,8 +124,8 @@ func (t *Tree) beforeChange(r, comes mem.Ref) {
 	}
 }
 
-// clearPassedMarks clears leaf r's marks of the cuts that have passed all of its entries, as can happen after a split,
-// merge or removal.
+// clearPassedMarks clears leaf r's "already emitted" mark for each snapshot (cut) whose walk is beyond all of r's
+// entries, as can happen after a split, merge or removal.
 func (t *Tree) clearPassedMarks(r mem.Ref) {
 	h := t.leaf(r)
 	if h.marks == 0 {
@@ -135,8 +138,8 @@ func (t *Tree) clearPassedMarks(r mem.Ref) {
 	}
 }
 
-// level prepares leaves l and r for a merge: if only one has a cut's mark, the other is emitted now. It returns the
-// marks for the merged leaf.
+// level prepares leaves l and r for a merge: if a snapshot has marked only one of them as emitted, the other is emitted
+// now. It returns the marks for the merged leaf.
 func (t *Tree) level(l, r mem.Ref) (marks uint8) {
 	if t.Cuts == nil {
 		return 0

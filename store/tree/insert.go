@@ -88,7 +88,7 @@ func (t *Tree) put(r mem.Ref, at int, e mem.Ref, key uint64) {
 	h.count++
 }
 
-// widen shortens the shared prefix of leaf r, if necessary, so that key has it too.
+// widen shortens the prefix that the scores of leaf r have in common, if necessary, so that key has it too.
 func (t *Tree) widen(r mem.Ref, key uint64) {
 	h := t.leaf(r)
 	if h.count == 0 {
@@ -102,7 +102,8 @@ func (t *Tree) widen(r mem.Ref, key uint64) {
 	t.shift(r, uint8(width-32))
 }
 
-// shift raises leaf r's shift to the value to. Each feature loses low bits, and gains high bits from the prefix.
+// shift raises to the value to the number of low bits that leaf r drops from its features (32-bit excerpts of its
+// scores). Each feature loses low bits, and gains high bits from the scores' common prefix.
 func (t *Tree) shift(r mem.Ref, to uint8) {
 	h := t.leaf(r)
 	high := h.prefix >> h.shift >> 32 << 32
@@ -113,8 +114,8 @@ func (t *Tree) shift(r mem.Ref, to uint8) {
 	h.shift = to
 }
 
-// refine recomputes leaf r's prefix and features from its entries, to regain precision after its score range has
-// narrowed.
+// refine recomputes leaf r's features (32-bit excerpts of its scores) and their common prefix, to regain precision
+// after the leaf's score range has narrowed.
 func (t *Tree) refine(r mem.Ref) {
 	h := t.leaf(r)
 	n := int(h.count)
@@ -184,8 +185,8 @@ func (p *path) atEnd(t *Tree, by int) bool {
 	return true
 }
 
-// insertChild adds kid to p's node at depth d, splitting the node if it is full. kid goes after the child that p takes,
-// from which its count entries were split off.
+// insertChild adds kid to the node at depth d of path p, splitting the node if it is full. kid holds count entries that
+// were split off the child through which p descends, and goes right after that child.
 func (t *Tree) insertChild(p *path, d int, kid mem.Ref, count int, first mem.Ref, key uint64) {
 	if d < 0 {
 		t.raise(kid, count, first, key)

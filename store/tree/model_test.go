@@ -39,7 +39,7 @@ func compare(a, b entry) int {
 	return cmp.Or(cmp.Compare(a.score+0, b.score+0), cmp.Compare(a.member, b.member))
 }
 
-// machine runs operations on a tree and on a sorted slice, while cuts are in progress.
+// machine runs the same operations on a tree and on a sorted slice, while snapshots (cuts) of the tree are in progress.
 type machine struct {
 	t     testing.TB
 	a     *mem.Arena
@@ -164,7 +164,8 @@ func (m *machine) bounds(score float64, member string, after bool) {
 	}
 }
 
-// cuts begins, walks or aborts a cut.
+// cuts begins, advances or aborts the tree's point-in-time snapshot with the number cut. It checks a finished snapshot
+// against the model.
 func (m *machine) cuts(cut, size int) {
 	c := m.tree.Cuts
 	switch {

@@ -12,8 +12,8 @@ func (t *Tree) Remove(r mem.Ref) {
 	t.removeAt(&p, 1)
 }
 
-// Pops tend to come in series. Pop prefetches the entry popFar positions ahead, and returns as soon the one popNear
-// positions ahead, which an earlier call has prefetched.
+// Pops tend to come in series. Pop prefetches the entry popFar positions ahead. Its result named soon is the entry
+// popNear positions ahead, which an earlier call has prefetched.
 const popFar, popNear = 6, 3
 
 // Pop unlinks the last entry, or else the first, and returns it for the caller to free. The tree must not be empty.
@@ -104,8 +104,8 @@ func (t *Tree) locate(p *path, r mem.Ref) {
 		"tree: entry %d is not there", r)
 }
 
-// dropChild removes the reference to the already freed child that p takes at depth d. Nodes that become empty are
-// removed too.
+// dropChild removes, from the node at depth d of path p, the reference to the next node on p, which is already freed.
+// Nodes that become empty are removed too.
 func (t *Tree) dropChild(p *path, d int) {
 	for ; d >= 0; d-- {
 		s := p.steps[d]
@@ -135,8 +135,8 @@ func (t *Tree) lower() {
 	}
 }
 
-// neighbours returns p's node at depth d and two adjacent child indexes i < j, one of which p takes. ok is false if
-// that child has no sibling.
+// neighbours returns the node at depth d of path p, and two adjacent child indexes i < j, one of which is on p. ok is
+// false if that child has no sibling.
 func (t *Tree) neighbours(p *path, d int) (n *inner, i, j int, ok bool) {
 	if d < 0 {
 		return nil, 0, 0, false
@@ -169,7 +169,7 @@ func (t *Tree) joinLeaf(p *path) bool {
 	t.copyEntries(to, lc, r, 0, rc)
 	h := t.leaf(to)
 	h.count, h.marks = uint8(lc+rc), marks
-	h.shift = 255 // This impossible shift makes refine compute all features.
+	h.shift = 255 // This impossible shift makes refine recompute the score bits cached for every entry.
 	t.refine(to)
 	n.kids[i] = pack(to)
 	n.counts[i] += n.counts[j]

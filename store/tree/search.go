@@ -11,7 +11,7 @@ import (
 type Bound struct {
 	key    uint64
 	member []byte
-	// score says that key is compared, and text that member is.
+	// score is set if entries are compared with key, and text if they are compared with member.
 	score, text bool
 	// after puts the bound after the entries that compare equal, instead of before them.
 	after bool
@@ -43,7 +43,8 @@ func (b *Bound) Behind(score float64, member []byte) bool {
 	return b.BehindMember(member)
 }
 
-// BehindScore is Behind by the score alone. If clear is false, the score does not decide, and BehindMember must.
+// BehindScore is like [Bound.Behind], but compares only the score. If clear is false, the score does not decide, and
+// the caller must use BehindMember.
 func (b *Bound) BehindScore(score float64) (before, clear bool) { return b.behindKey(Order(score)) }
 
 // Precedes reports whether b lies before o. Each must be a MemberBound or End.
@@ -55,7 +56,7 @@ func (b *Bound) Precedes(o *Bound) bool {
 	return c < 0 || c == 0 && !b.after && o.after
 }
 
-// behindKey is BehindScore for a score that Order has already converted.
+// behindKey is like [Bound.BehindScore], but takes the score as the sortable integer that [Order] returns.
 func (b *Bound) behindKey(key uint64) (before, clear bool) {
 	switch {
 	case !b.score:
@@ -66,7 +67,7 @@ func (b *Bound) behindKey(key uint64) (before, clear bool) {
 	return b.after, !b.text
 }
 
-// BehindMember is Behind by the member alone, for an entry whose score does not decide.
+// BehindMember is like [Bound.Behind], but compares only the member. It is for an entry whose score does not decide.
 func (b *Bound) BehindMember(member []byte) bool {
 	c := bytes.Compare(member, b.member)
 	return c < 0 || c == 0 && b.after
@@ -164,7 +165,7 @@ func (t *Tree) place(r mem.Ref, b *Bound) int {
 	return lo
 }
 
-// equal returns the range of the sorted features f that equal want.
+// equal returns the index range of the elements of f that equal want. f is a leaf's sorted 32-bit excerpts of scores.
 func equal(f []uint32, want uint32) (lo, hi int) {
 	lo, hi = 0, len(f)
 	for lo < hi {

@@ -50,12 +50,14 @@ type root struct {
 // leaf is the header of a leaf. It is followed by cap features (32-bit excerpts of scores) and cap references.
 type leaf struct {
 	count, cap uint8
-	// shift is the number of low bits of each ordered score that its feature leaves out.
+	// shift is the number of low bits dropped from each ordered score (see Order) to make its feature, the 32-bit excerpt
+	// that the leaf stores.
 	shift uint8
-	// marks has a bit for each cut that must skip the leaf; see cut.go.
+	// marks has a bit for each running snapshot that must skip the leaf; see cut.go.
 	marks uint8
 	_     uint32
-	// prefix is the ordered score of some entry. Its bits above the features are shared by all entries of the leaf.
+	// prefix is the ordered score (see Order) of some entry. All entries of the leaf share its high bits, those above the
+	// 32-bit excerpts that the leaf stores.
 	prefix uint64
 }
 
@@ -63,7 +65,7 @@ type leaf struct {
 // previous one. The separator of child 0 is kept in an ancestor.
 type inner struct {
 	count uint64
-	// keys[i] is the ordered score of firsts[i].
+	// keys[i] is the score of firsts[i], as mapped by Order.
 	keys   [innerMax]uint64
 	counts [innerMax]uint32
 	kids   [innerMax]ref40
@@ -92,7 +94,7 @@ type Tree struct {
 	a   *mem.Arena
 	ref mem.Ref
 
-	// Cuts tracks the cuts that are walking this tree, or is nil.
+	// Cuts tracks the running snapshots that are walking this tree, or is nil.
 	Cuts *Cuts
 }
 
@@ -120,8 +122,8 @@ func (t *Tree) inner(r mem.Ref) *inner { return mem.At[inner](t.a, r) }
 
 func leafSize(room int) int { return leafBytes + room*(featureBytes+refBytes) }
 
-// features returns the array of leaf r's features, of which only the first cap exist. refs returns the bytes of its
-// references.
+// features returns leaf r's array of features (32-bit excerpts of scores), of which only the first cap exist. refs
+// returns the bytes of the leaf's references to entries.
 func (t *Tree) features(r mem.Ref) *[leafMax]uint32 {
 	return mem.At[[leafMax]uint32](t.a, r+mem.Ref(leafBytes/8))
 }
@@ -174,7 +176,7 @@ func (t *Tree) resize(r mem.Ref, n int) mem.Ref {
 	return to
 }
 
-// copyEntries copies n references and features between leaves.
+// copyEntries copies n references, and their score excerpts (features), between leaves.
 func (t *Tree) copyEntries(to mem.Ref, at int, from mem.Ref, i, n int) {
 	copy(t.refs(to)[at*refBytes:], t.refs(from)[i*refBytes:(i+n)*refBytes])
 	copy(t.features(to)[at:at+n], t.features(from)[i:i+n])
