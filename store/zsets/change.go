@@ -56,7 +56,8 @@ func put(ed *store.Edit, s Set, p *Lookup, member []byte, score float64) {
 	}
 }
 
-// write inserts a member into a small set's run at its sorted position, removing its old occurrence if p.Found.
+// write inserts a member into a small set's packed bytes at its sorted position, removing its old occurrence if
+// p.Found.
 func (s Set) write(ed *store.Edit, p *Lookup, member []byte, score float64) {
 	var room [scoreBytesMax]byte
 	tail := appendScore(room[:0], score)
@@ -118,7 +119,7 @@ func growFor(ed *store.Edit, members int) Set {
 	return Set{v}
 }
 
-// shrink converts a big set to a small one, if the limits allow it. No cut may be walking the set.
+// shrink converts a big set to the small encoding, if the limits allow it. No snapshot may be walking the set.
 func shrink(ed *store.Edit) {
 	s := Set{ed.Value()}
 	if s.Len() > s.Limits.ZSet.Entries {
@@ -208,7 +209,7 @@ func Remove(ed *store.Edit, p *Lookup) {
 	cut(ed, p.at, p.at+size, 1)
 }
 
-// cut removes the bytes [from, to), which hold the given number of members, from a small set's run.
+// cut removes the range [from, to) of a small set's packed bytes, which holds the given number of members.
 func cut(ed *store.Edit, from, to, members int) {
 	s := Set{ed.Value()}
 	n := s.Len() - members

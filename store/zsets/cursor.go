@@ -13,9 +13,9 @@ type Cursor struct {
 	tree  tree.Cursor
 	entry mem.Ref
 
-	// run is the part of a small set's run that has not been visited.
+	// run holds the packed members and scores of a small set that have not been visited yet.
 	run []byte
-	// member and score are slices of a small set's run that begin with the current member's packed elements.
+	// member and score point into a small set's packed bytes, at the current member and at its score.
 	member, score []byte
 	room          [packed.IntTextMax]byte
 
@@ -52,7 +52,7 @@ func (c *Cursor) SeekBound(s Set, b tree.Bound) {
 	}
 }
 
-// Index speeds up repeated seeks by rank in a small set, each of which would otherwise scan its run.
+// Index speeds up repeated seeks by rank in a small set, each of which would otherwise scan the packed members.
 type Index struct {
 	set Set
 	// offsets has the byte offset of each member of a small set. It is nil if building it would not pay.

@@ -6,10 +6,11 @@ import (
 	"valkey/store/tree"
 )
 
-// cuts tracks the snapshot cuts that are walking the tree of a big sorted set.
+// cuts tracks the running snapshots ([store.Cut]) that are reading the tree of a big sorted set.
 type cuts struct{ tree.Cuts }
 
-// Follow implements store.Piecewise. It returns nil for a small set, which is emitted whole.
+// Follow returns the tracker that lets snapshots emit v in pieces while it changes, or nil for a small sorted set,
+// which is emitted whole. It implements store.Piecewise.
 func (Kind) Follow(v store.Value, save func(cut int, e *store.Element)) store.Cuts {
 	if !(Set{v}).big() {
 		return nil

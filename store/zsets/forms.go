@@ -19,12 +19,13 @@ const (
 	codeListpack = 17
 )
 
-// The tags of elements that are read.
+// The values of store.Element.Tag for elements that are read from an RDB file or payload.
 const (
 	// fromPacked marks a member that was read from a listpack or ziplist. Such a set stays small as long as its number of
 	// members permits, however long they are.
 	fromPacked = 1 + iota
-	// wholeRun marks an element whose Value is an entire small set, as a run that can be stored unchanged.
+	// wholeRun marks an element whose Value is an entire small sorted set, already packed so that it can be stored
+	// unchanged.
 	wholeRun
 	// following marks a new member that sorts after all earlier ones; see WalkNodes.
 	following
@@ -40,7 +41,7 @@ var forms = []store.Form{
 // Forms are the forms of a sorted set.
 func (Kind) Forms() []store.Form { return forms }
 
-// Form returns the form that matches the encoding.
+// Form returns the RDB encoding for v, which depends on whether v is a small or a big sorted set.
 func (Kind) Form(v store.Value, _ int) store.Form {
 	if (Set{v}).big() {
 		return forms[1]
@@ -143,8 +144,8 @@ func readListpack(r store.PartReader, add func(store.Element) error) error {
 	return addPacked(r, b, packed.WalkListpack, add)
 }
 
-// inOrder reports whether a run of distinct members and their scores is sorted, and has its scores encoded as a small
-// set stores them.
+// inOrder reports whether run, a packed sequence of distinct members and their scores, is sorted, and has its scores
+// encoded as a small sorted set stores them.
 func inOrder(run []byte) bool {
 	var last []byte // the run, starting at the previous member
 	var room [2][packed.IntTextMax]byte
@@ -171,7 +172,7 @@ func inOrder(run []byte) bool {
 	return true
 }
 
-// unpack splits a wholeRun element into one element per member.
+// unpack splits an element that holds an entire packed set (see wholeRun) into one element per member.
 func unpack(whole store.Element) []store.Element {
 	members, run := make([]store.Element, whole.Total), whole.Value
 	for i := range members {

@@ -16,7 +16,7 @@ import (
 // are sorted once, in End.
 type Gathering struct {
 	ed *store.Edit
-	// set is a big set whose tree stays empty until End.
+	// set is the sorted set being built, in the large encoding. Its tree stays empty until End.
 	set     Set
 	entries []mem.Ref
 	longest int

@@ -26,13 +26,13 @@ var (
 // Type is store.ZSet.
 func (Kind) Type() store.Type { return store.ZSet }
 
-// DropsEmpty is true.
+// DropsEmpty returns true: a sorted set is deleted when it becomes empty.
 func (Kind) DropsEmpty() bool { return true }
 
 // Len counts the members.
 func (Kind) Len(v store.Value) int { return Set{v}.Len() }
 
-// Outside counts the bytes of a big set.
+// Outside returns the arena bytes that a big set uses outside its body. It is 0 for a small set.
 func (Kind) Outside(v store.Value) int {
 	s := Set{v}
 	if !s.big() {
@@ -73,7 +73,7 @@ func (Kind) Free(v store.Value, n int) (more bool) {
 	return false
 }
 
-// Copy copies a big set in order.
+// Copy duplicates a big set's memory, adding the members in sorted order.
 func (Kind) Copy(v store.Value) {
 	s := Set{v}
 	if !s.big() {
@@ -93,7 +93,7 @@ func (Kind) Copy(v store.Value) {
 func (Kind) Walk(v store.Value, at uint64, n int, each func(store.Element)) uint64 {
 	s := Set{v}
 	if !s.big() {
-		n = math.MaxInt // A small set is emitted whole, since resuming would rescan its run.
+		n = math.MaxInt // A small set is emitted whole, since resuming would rescan it from the start.
 	}
 	var c Cursor
 	for c.Seek(s, int(at), false); n > 0 && c.Next(); n-- {
@@ -106,8 +106,8 @@ func (Kind) Walk(v store.Value, at uint64, n int, each func(store.Element)) uint
 	return at
 }
 
-// WalkNodes is Walk for copying a value. It tags the members of a large set as following, so that Add can append them
-// without a search.
+// WalkNodes is Walk for copying a value. It tags the members of a large set as being in order, so that Add can append
+// them without a search.
 func (k Kind) WalkNodes(v store.Value, at uint64, n int, each func(store.Element)) uint64 {
 	total := int32(min(Set{v}.Len(), math.MaxInt32))
 	if int(total) <= v.Limits.ZSet.Entries {
@@ -128,8 +128,8 @@ func (Kind) Add(ed *store.Edit, e store.Element) error {
 		return errNaN
 	}
 	s := Set{ed.Value()}
-	// Adding to a small set would turn -0 into 0. Whether the set ends up small is known only at its last member, so use
-	// the big form until then, and shrink below.
+	// Adding to the small encoding would turn -0 into 0. Whether the sorted set ends up small is known only at its last
+	// member, so use the big encoding until then, and shrink below.
 	mayKeepSign := isNegativeZero(e.Score) && e.Tag != fromPacked
 	if !s.big() && (mayKeepSign || int(e.Total) > s.Limits.ZSet.Entries) {
 		s = growFor(ed, int(e.Total))
@@ -160,10 +160,10 @@ func (Kind) Add(ed *store.Edit, e store.Element) error {
 // fillGroup is how many members have their buckets prefetched together.
 const fillGroup = 32
 
-// Fill implements store.Filler.
+// Fill adds many members to a big set faster than Add would. It implements store.Filler.
 func (Kind) Fill(ed *store.Edit, members []store.Element) (done bool, err error) {
 	s := Set{ed.Value()}
-	// A set within the limit is left to Add, which may shrink it again.
+	// A set that fits the small encoding's entry limit is left to Add, which may convert it back to that encoding.
 	if !s.big() || members[0].Tag != 0 || int(members[0].Total) <= s.Limits.ZSet.Entries {
 		return false, nil
 	}
@@ -228,7 +228,8 @@ func (Kind) Commands(key []byte, batch []store.Element, emit func(argv ...[]byte
 	emit(argv...)
 }
 
-// Compact moves entries and the leaves that refer to them; the cursor is a rank.
+// Compact moves a big set's entries, and the tree leaves that refer to them, to reduce fragmentation. The cursor is a
+// rank.
 func (Kind) Compact(v store.Value, at uint64, n int) (next uint64) {
 	s := Set{v}
 	if !s.big() {

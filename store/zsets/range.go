@@ -74,7 +74,8 @@ func (s Set) Ranks(r *Range, p Page) (from, to int) {
 	return p.of(skipped, skipped+count)
 }
 
-// walk is a scan of a small set, upward or downward; run holds the `left` members that have not been passed yet.
+// walk is the state of a scan over a small sorted set, upward or downward. run holds the packed members that have not
+// been passed yet, and left is their number.
 type walk struct {
 	run  []byte
 	left int
@@ -134,7 +135,7 @@ func (w *walk) probe(b *tree.Bound, n int) bool {
 	return true
 }
 
-// offsetOf returns the byte offset, in a small set's run, of the first member after the bound b.
+// offsetOf returns the byte offset of the first member after the bound b, within the packed bytes of a small set.
 func (s Set) offsetOf(b *tree.Bound) int {
 	w := walk{run: s.run(), left: s.Len()}
 	if w.left > 0 && !w.probe(b, w.left) { // Try the end first, since members from a file arrive in order.

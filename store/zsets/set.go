@@ -22,7 +22,7 @@ import (
 	"valkey/store/tree"
 )
 
-// headBytes is the size of the member count that precedes a small set's run.
+// headBytes is the size of the member count that precedes the packed elements of a small (listpack-encoded) set.
 const headBytes = 4
 
 // root is the arena record of a big sorted set.
@@ -65,7 +65,7 @@ func (s Set) order() tree.Tree {
 	return t
 }
 
-// run returns the elements of a small set.
+// run returns the packed elements of a small (listpack-encoded) set.
 func (s Set) run() []byte { return s.Body[min(headBytes, len(s.Body)):] }
 
 // Len returns the number of members.
@@ -89,7 +89,7 @@ type Lookup struct {
 	hash uint64
 	// ref is the member's entry, in a big set.
 	ref mem.Ref
-	// at is the member's byte offset in a small set's run.
+	// at is the member's byte offset in the packed elements of a small set.
 	at int
 	// rank is the member's rank, in a small set.
 	rank int

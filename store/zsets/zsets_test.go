@@ -415,8 +415,8 @@ func TestLoadedNegativeZero(t *testing.T) {
 	}
 }
 
-// TestPagesOfSmallSetsAreThoseOfBigOnes checks that scanning a small set's run gives the same ranks as a big set's
-// tree.
+// TestPagesOfSmallSetsAreThoseOfBigOnes checks that a score range, with or without LIMIT, selects the same ranks in a
+// small set's packed encoding as in a big set's tree.
 func TestPagesOfSmallSetsAreThoseOfBigOnes(t *testing.T) {
 	st, r := newStore(t), rand.New(rand.NewPCG(7, 8))
 	for n := 0; n <= 128; n += 1 + n/4 {
