@@ -88,7 +88,8 @@ func TestClientKeepsPushesApart(t *testing.T) {
 	}
 }
 
-// The kernel draws from some 7,000 ports, so this many draws would repeat one if they were not reserved.
+// TestFreePortIsHandedOutOnce asks for many ports. The kernel picks from only some 7,000, so one would repeat if they
+// were not reserved.
 func TestFreePortIsHandedOutOnce(t *testing.T) {
 	seen := map[int]bool{}
 	for range 400 {

@@ -124,8 +124,8 @@ type vdso struct {
 	memory *os.File
 	// entry is the address of clock_gettime.
 	entry int64
-	// room is the address at which the shift and shiftedClock are written. It is the first ELF section header, which is
-	// unused by definition and large enough for both.
+	// room is the address at which the clock's shift in seconds and the code shiftedClock are written. It is the first ELF
+	// section header, which is unused by definition and large enough for both.
 	room int64
 }
 
