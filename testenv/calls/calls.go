@@ -50,7 +50,7 @@ type Generator struct {
 	decl *command.Decl
 	// id is the highest stream entry id generated so far.
 	id int
-	// waits allows the BLOCK option.
+	// waits says that generated calls may have the BLOCK option.
 	waits bool
 	// edge is set if the latest geo position lies at an edge of the map.
 	edge bool
@@ -126,7 +126,7 @@ func (g *Generator) Next() (call []any) {
 	for _, a := range g.gen.Valid(g.decl) {
 		switch word := string(a); {
 		case strings.EqualFold(word, "storedist"):
-			call = append(call, "asc") // Stored distances could differ between servers in the last bit of a sine.
+			call = append(call, "asc") // Avoid STOREDIST: servers may round a distance differently in its last bit.
 		case strings.EqualFold(word, "block") && !g.waits:
 			call = append(call, "count")
 		case strings.EqualFold(word, "ifeq") && g.redis8 && g.oneIn(2):

@@ -139,8 +139,8 @@ func (g *Generator) nextID() string {
 	return strconv.Itoa(g.id) + pick(g, "-0", "-*", "-1")
 }
 
-// element returns a member, a field or a value. The long ones exceed the size limits of blocks and nodes, or make a
-// value huge.
+// element returns a member, a field or a value. Some are long enough to exceed the size limits of the compact
+// encodings' blocks and nodes, or to make the whole value huge.
 func (g *Generator) element() string {
 	switch n := g.rand.IntN(200); {
 	case n == 0 && g.decl.Group != command.GroupString: // Strings stay short, because LCS takes quadratic time.
