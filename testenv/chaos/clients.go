@@ -162,7 +162,7 @@ type libraryClient struct {
 	// name is the name of the request's first command, as on the wire. The library's internal commands are in lower case,
 	// so they do not match.
 	name []byte
-	// open counts the times that the request was sent and not refused.
+	// open counts how often the request was sent without being refused, and so may have been executed.
 	open int
 }
 
@@ -234,7 +234,7 @@ func (c *libraryClient) do(commands ...[]any) (any, error) {
 	case c.open == 0:
 		return nil, fmt.Errorf("%w: %w", errNotSent, err)
 	default:
-		// Wrapping hides a refusal, which says nothing about the earlier attempts.
+		// The prefix keeps err from counting as a refusal (not executed), since an earlier attempt may have been executed.
 		return nil, fmt.Errorf("sent, and then: %w", err)
 	}
 }

@@ -17,8 +17,8 @@ import (
 
 const (
 	clusterNodes = 6
-	// movedLives is how many successive objects of each kind, starting with the current one, have their slots moved by a
-	// resharding.
+	// movedLives is how many generations of keys have their slots moved by a resharding, starting with the current one.
+	// The clients switch to new keys every objectLife.
 	movedLives = 3
 	// dying is how long a process may still answer after SIGKILL was sent.
 	dying = 5 * time.Millisecond
@@ -36,8 +36,8 @@ type clusterFleet struct {
 	formed bool
 	// layout is the layout at the time when the cluster was last healthy.
 	layout ha.Layout
-	// kills is incremented before and after each kill, so a request during which it is odd or changes may have been cut
-	// off.
+	// kills is incremented before and after each kill, like a seqlock. If it is odd or changes during a request, a kill
+	// may have interrupted that request.
 	kills atomic.Int64
 }
 
@@ -106,7 +106,8 @@ func (f *clusterFleet) journalShard() ha.Shard {
 // moveFunc is a way to move slots.
 type moveFunc func(ctx context.Context, from, to ha.Shard, slots ...int) error
 
-// reshard moves the slots of the journal and of the objects in use, each to the next shard.
+// reshard moves the slots of the keys that the clients use (the journal set and the current objects), each to the next
+// shard.
 func (f *clusterFleet) reshard(ctx context.Context, move moveFunc) error {
 	ctx, cancel := context.WithTimeout(ctx, recoveryMax)
 	defer cancel()

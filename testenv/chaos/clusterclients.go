@@ -50,7 +50,7 @@ func (r *retrying) do(commands ...[]any) (any, error) {
 	reply, err := r.session.do(commands...)
 	r.cutOff = before%2 == 1 || r.kills.Load() != before
 	if err != nil {
-		// Wrapping hides a refusal, which says nothing about the earlier attempts.
+		// The prefix keeps err from counting as a refusal (not executed), since an earlier attempt may have been executed.
 		err = fmt.Errorf("sent, and then: %w", err)
 	}
 	return reply, err

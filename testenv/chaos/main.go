@@ -122,7 +122,8 @@ func chaos(ctx context.Context, o options) error {
 	return r.failure()
 }
 
-// demo runs the same partition in both modes. It also proves that the checks can fail.
+// demo runs the same partition with asynchronous replication and in strict mode. The former loses writes, which also
+// proves that the checks can fail.
 func demo(ctx context.Context, o options) error {
 	o.faults = isolatePrimary
 	o.minutes = 0

@@ -98,8 +98,8 @@ func (m *mover) keysInUse() (keys []string) {
 		keys = append(keys, partKey(journalKey, part), partKey(listKey, part))
 	}
 	for _, k := range kinds {
-		// Objects get extra weight: there are few of them compared with journal parts, and their checks are the most
-		// sensitive.
+		// The keys that are checked for linearizability get extra weight: there are fewer of them than journal keys, and
+		// their checks are the most sensitive.
 		keys = append(keys, slices.Repeat([]string{objectName(k, time.Since(m.began))}, len(kinds))...)
 	}
 	return keys

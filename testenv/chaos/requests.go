@@ -10,7 +10,8 @@ import (
 	"valkey/testenv/chaos/history"
 )
 
-// kind is a kind of object, with the verbs that clients draw from. The first verb reads the whole object.
+// kind is a type of object that clients operate on, such as a counter, with the operations (verbs) that they draw from.
+// The first verb reads the whole object.
 type kind struct {
 	name  string
 	verbs []history.Verb

@@ -28,7 +28,7 @@ type result struct {
 	// trouble is what ended the run early: a stall, a crash, or a failure of the lab.
 	trouble  error
 	outcomes map[history.Outcome]int
-	// tracked counts the acknowledged writes to the journal, each of which is checked for loss.
+	// tracked counts the acknowledged writes of unique numbers (the journal), each of which is checked for loss.
 	tracked int
 	// repeated counts the writes that a client library resent. The earlier attempts have an unknown outcome.
 	repeated  int

@@ -189,7 +189,8 @@ func (f *sentinelFleet) leader() *lab.Host {
 	return substitute
 }
 
-// awaitFailover waits until a sentinel names another primary, and the far clients write.
+// awaitFailover waits until a sentinel names another primary, and the clients on the far side of partitions (f.far) can
+// write.
 func (f *sentinelFleet) awaitFailover(ctx context.Context) error {
 	if err := f.awaitSuccessor(ctx); err != nil {
 		return err

@@ -37,7 +37,7 @@ type holdings struct {
 	serves slot.Set
 	// keys is the server's sorted reply to KEYS.
 	keys []string
-	// counted is the sum of COUNTKEYSINSLOT over all slots, which includes hidden keys.
+	// counted is the sum of COUNTKEYSINSLOT over all slots. It includes keys that KEYS does not list.
 	counted int
 }
 
@@ -88,8 +88,8 @@ func (h *holdings) read(n *ha.Node, probes []string) error {
 	return nil
 }
 
-// probe records as served the slot of each key that the server does not redirect, and adds each slot's key count to
-// counted.
+// probe asks the server about each key. Unless it redirects, the key's slot is added to h.serves. The number of keys in
+// the slot is added to h.counted.
 func (h *holdings) probe(c *testenv.Client, keys []string) error {
 	var request []byte
 	for _, key := range keys {

@@ -19,8 +19,8 @@ import (
 // redirectionsMax is how many times a plain client follows MOVED for one request.
 const redirectionsMax = 5
 
-// clients returns a read-only client on each server's host, plus unchanged library clients and plain clients on both
-// client hosts.
+// clients returns a read-only client on each server's host. Each of the two client hosts also gets the libraries' own
+// cluster clients and some of type [plainClient].
 func (f *shardedFleet) clients() (all []*client, err error) {
 	redis.SetLogger(silent{})
 	addrs := f.cluster.Servers().Addrs()
@@ -146,6 +146,6 @@ func (c valkeyGoCluster) pipeline(commands [][]any) (errs []error) {
 	return errs
 }
 
-// redisPyCluster is redis-py's cluster client. It has timeouts, so this distinct type keeps interruptOrphans away from
-// it.
+// redisPyCluster is redis-py's cluster client. It has its own timeouts, so it is a distinct type that interruptOrphans,
+// which aborts hanging requests, does not match.
 type redisPyCluster struct{ *redisPy }

@@ -88,7 +88,8 @@ func (f *shardedFleet) cutBus(ctx context.Context) error {
 	return f.awaitWrites(ctx)
 }
 
-// cutBusThenKill requires a failover without the bus. The other shards cannot learn of it until the repair.
+// cutBusThenKill blocks the cluster bus and kills a primary, which must still be replaced. The other shards cannot
+// learn of the failover until the bus is repaired.
 func (f *shardedFleet) cutBusThenKill(ctx context.Context) error {
 	if err := errors.Join(f.dropBus(), f.kill(f.primary)); err != nil {
 		return err
@@ -103,8 +104,8 @@ func (f *shardedFleet) cutShards(ctx context.Context) error {
 	return errors.Join(lab.Partition(f.servers, other.servers), f.linger(ctx))
 }
 
-// cutShardCalls stops a shard from connecting to the other shards. It can then neither send slots nor ask about them,
-// but still receives them.
+// cutShardCalls stops a shard from connecting to the other shards. It can then neither migrate slots to them nor ask
+// them about slots, but can still import slots.
 func (f *shardedFleet) cutShardCalls(ctx context.Context) error {
 	f.say("  it cannot call the other shards")
 	return errors.Join(lab.DropCalls(f.servers, without(f.allServers(), f.servers...), serverPort), f.linger(ctx))

@@ -38,8 +38,9 @@ func (f *shardedFleet) repair() error {
 	return f.cluster.Form(ctx)
 }
 
-// whole lets slots move while the shards recover. It then holds new moves back until all moves have ended and every
-// server knows the owners, because a later move could hide leftovers of an earlier one.
+// whole returns an error until the cluster is fully healthy. Slots keep moving while the shards recover. New moves are
+// then held back until all moves have ended and every server knows the owners, because a later move could hide
+// leftovers of an earlier one.
 func (f *shardedFleet) whole() error {
 	if err := f.sentinelFleet.whole(); err != nil {
 		return err

@@ -128,7 +128,7 @@ func (t *trial) run(ctx context.Context, faults []fault, r *result) error {
 		t.load.run(sharded.mover.run)
 	}
 	r.trouble = t.disturb(ctx, faults, r)
-	if r.trouble == nil { // A client that does not work at all must not pass as one that repeats nothing.
+	if r.trouble == nil { // A client that does not work at all must not pass for one that never duplicates a write.
 		t.interruptOrphans()
 		r.trouble = t.awaitUnchanged(ctx)
 	}
@@ -217,14 +217,15 @@ func (t *trial) readBack(ctx context.Context) (journal []int64, err error) {
 	return journal, err
 }
 
-// awaitWrites waits until every part of the journal has had a new write acknowledged to a client on one of hosts, or on
-// any host if hosts is empty. Only writes that begin after the call count.
+// awaitWrites waits until clients on the given hosts, or on any host if hosts is empty, have had a new write
+// acknowledged in every part of the journal. Only writes that begin after the call count.
 func (t *trial) awaitWrites(ctx context.Context, hosts ...*lab.Host) error {
 	from := time.Since(t.began)
 	return t.await(ctx, "writes are acknowledged", func() error { return t.load.wroteSince(from, hosts) })
 }
 
-// awaitUnchanged waits until every unchanged client has had a write acknowledged that began after the call.
+// awaitUnchanged waits until every client that uses a stock library with default settings has had a write acknowledged
+// that began after the call.
 func (t *trial) awaitUnchanged(ctx context.Context) error {
 	from := time.Since(t.began)
 	return t.await(ctx, "every unchanged client writes", func() error { return t.load.unchangedWroteSince(from) })
@@ -249,8 +250,8 @@ func (t *trial) await(ctx context.Context, goal string, obstacle func() error) e
 	return cmp.Or(ctx.Err(), t.fleet.crashed(), fmt.Errorf("stall: waited %v until %s: %w", recoveryMax, goal, err))
 }
 
-// say adds a line to the timeline. The line has the wall clock time, to match the logs, and the seconds since the
-// start, to match the history.
+// say adds a line to the timeline. The line has the wall clock time, for comparison with the logs, and the seconds
+// since the start, for comparison with the clients' recorded operations.
 func (t *trial) say(format string, args ...any) {
 	fmt.Fprintf(t.log, "%s %7.1f s  %s\n", time.Now().UTC().Format("15:04:05.000"), time.Since(t.began).Seconds(),
 		fmt.Sprintf(format, args...))

@@ -28,7 +28,7 @@ const (
 	// that a pipeline spans several packets and socket reads without filling the disks.
 	pushesMax    = 16
 	paddingBytes = 6 << 10
-	// pipelineThinks is the factor by which unchanged clients pause longer between requests than other clients.
+	// pipelineThinks is how many times longer the stock-library clients pause between requests than the other clients.
 	pipelineThinks = 10
 	// goRedisDialMax is go-redis' default dial timeout, which a custom dialer has to enforce itself.
 	goRedisDialMax = 5 * time.Second

@@ -23,8 +23,8 @@ const (
 	backOff = 20 * time.Millisecond
 
 	journalKey = "journal"
-	// journalsMax is how many parts the journal has in a strict cluster, so that every shard has some. Each part is a set
-	// and a list.
+	// journalsMax is how many parts the journal (the collection of all written numbers) has in a strict cluster, so that
+	// every shard has some. Each part is a set and a list.
 	journalsMax = 8
 	scanCount   = 10_000
 )
@@ -44,7 +44,7 @@ type repeater interface {
 // client makes requests one at a time, and records them.
 type client struct {
 	session
-	// unchanged is set instead of session for a client library with default settings.
+	// unchanged replaces the field session if the client is a stock library with its default settings.
 	unchanged pipeliner
 	host      *lab.Host
 	readsOnly bool
@@ -52,7 +52,7 @@ type client struct {
 	id         int
 	operations []history.Operation
 	journal    history.Journal
-	// repeated counts the writes to objects that the session resent.
+	// repeated counts the writes that the client library resent, among those that are checked for linearizability.
 	repeated int
 	// wrote holds, for each part of the journal, the start time of the client's last acknowledged write, as a
 	// time.Duration since the start of the run.
@@ -69,19 +69,21 @@ type workload struct {
 	// numbers is a counter that makes every written value unique.
 	numbers      atomic.Int64
 	acknowledged atomic.Int64
-	// journals is the number of parts of the journal.
+	// journals is the number of parts into which the journal (the collection of all written numbers) is split, each under
+	// its own keys.
 	journals int
-	// newest holds the last acknowledged number of each part of the journal.
+	// newest holds, for each part of the journal, the last number whose write was acknowledged.
 	newest [journalsMax]atomic.Int64
 	// run calls a function on a goroutine that ends with the workload.
 	run  func(func(context.Context))
 	stop func()
 }
 
-// partOf returns the part of the journal that holds a number.
+// partOf returns the index of the journal part in which a written number is stored.
 func (w *workload) partOf(number int64) int { return int(number) % w.journals }
 
-// partKey returns the key of a part's set or list. The first part has the plain name.
+// partKey returns the key of the set or list that holds one part of the journal. For the first part, the key is just
+// name.
 func partKey(name string, part int) string {
 	if part == 0 {
 		return name
@@ -139,7 +141,8 @@ func (w *workload) drive(ctx context.Context, c *client, rng *rand.Rand) {
 	}
 }
 
-// requestAny makes one request to the journal or to an object.
+// requestAny makes one random request: it adds a unique number to the journal, looks one up, or operates on a key whose
+// history is checked for linearizability.
 func (w *workload) requestAny(c *client, rng *rand.Rand) error {
 	switch i := rng.IntN(len(kinds) + 2); i {
 	case len(kinds):
@@ -202,8 +205,8 @@ func (w *workload) addToJournal(c *client) error {
 	return err
 }
 
-// lookUp checks for the newest acknowledged number of a random journal part, which a stale server is most likely to
-// lack.
+// lookUp reads the newest acknowledged number from a random part of the journal (the collection of all written
+// numbers). A stale server is most likely to lack that number.
 func (w *workload) lookUp(c *client, rng *rand.Rand) error {
 	part := rng.IntN(w.journals)
 	n := w.newest[part].Load()
@@ -213,8 +216,8 @@ func (w *workload) lookUp(c *client, rng *rand.Rand) error {
 	return err
 }
 
-// wroteSince returns an error if some part of the journal has had no acknowledged write since from by a client on one
-// of hosts. If hosts is empty, all clients count.
+// wroteSince returns an error unless, since the time from, clients on the given hosts have had a write acknowledged in
+// every part of the journal. If hosts is empty, all clients count.
 func (w *workload) wroteSince(from time.Duration, hosts []*lab.Host) error {
 	for part := range w.journals {
 		wrote := func(c *client) bool {
@@ -227,8 +230,8 @@ func (w *workload) wroteSince(from time.Duration, hosts []*lab.Host) error {
 	return nil
 }
 
-// unchangedWroteSince returns an error if some unchanged client has not written to every part of the journal since
-// from.
+// unchangedWroteSince returns an error unless every client that uses a stock library with default settings has written
+// to every part of the journal since the time from.
 func (w *workload) unchangedWroteSince(from time.Duration) error {
 	for _, c := range w.clients {
 		for part := range w.journals {
@@ -240,9 +243,9 @@ func (w *workload) unchangedWroteSince(from time.Duration) error {
 	return nil
 }
 
-// readBack ends every object's history with a read, so that a write that was lost long afterwards is detected too. It
-// returns the numbers in the journal: each member of the sets once, and each element of the lists as often as it
-// occurs.
+// readBack reads every object (a key checked for linearizability) one last time, so that a write that was lost long
+// after its last use is detected too. It returns the numbers in the journal: each member of the sets once, and each
+// element of the lists as often as it occurs.
 func (w *workload) readBack() ([]int64, error) {
 	c := w.clients[len(w.clients)-1]
 	for at := w.from; at < w.until+2*objectLife; at += objectLife {

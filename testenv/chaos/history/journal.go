@@ -43,9 +43,11 @@ type Findings struct {
 	Lost []Write
 	// Phantoms are the numbers that are present at the end although they were refused or never written.
 	Phantoms []int64
-	// Twice are the writes that were executed more than once although no reply can have been lost.
+	// Twice lists the writes that were executed more than once although no reply can have been lost, so no retry explains
+	// it.
 	Twice []Write
-	// Repeated are the writes that were executed more than once in a lossy period, which is not a violation.
+	// Repeated lists the writes that were executed more than once at a time when a reply may have been lost. A retry
+	// explains them, so they are no violation.
 	Repeated []Write
 	// Stale are the lookups that missed a write that was acknowledged before they began.
 	Stale []Lookup

@@ -20,7 +20,8 @@ const (
 	Pop   Verb = "pop"   // Pop removes and returns the head of a list.
 	Range Verb = "range" // Range returns the whole list.
 
-	// The writes of a pair are transactions that return both old values. A register that was never set is "".
+	// GetBoth and the verbs below work on a pair of registers. Each write is a transaction that returns both old values. A
+	// register that was never set is "".
 	GetBoth  Verb = "get-both"
 	SetLeft  Verb = "set-left"
 	SetRight Verb = "set-right"
