@@ -57,7 +57,7 @@ func runScripts(t *testing.T, dir string, theirs testenv.Program) {
 	}
 }
 
-// options are what both servers start with.
+// options are the arguments that both our server and Valkey start with.
 var options = []string{"--enable-debug-command", "yes"}
 
 // record writes the replies of a real server into the script.

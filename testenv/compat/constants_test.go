@@ -16,7 +16,8 @@ var reportSources = []string{
 	"frontend/session/report", "server/commands/info", "server/commands/admin", "server/commands/search",
 }
 
-// constantTable returns the docs table of the statistics that are declared as a constant 0, or as unmeasured.
+// constantTable returns the table for the docs that lists the statistics which the server reports as a constant 0 or
+// does not measure.
 func constantTable(t *testing.T) string {
 	t.Helper()
 	var g grouping

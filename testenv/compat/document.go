@@ -173,7 +173,7 @@ func ownCommandTable() string {
 	return g.table("command", "purpose")
 }
 
-// The prefixes of the names in notes.txt that are not commands.
+// An entry of notes.txt that is not about a command has one of these prefixes.
 const (
 	debugPrefix = "debug:"
 	fieldPrefix = "info:"
@@ -190,7 +190,8 @@ func noted(notes map[string]string, prefix string, spell func(string) string) *g
 	return &g
 }
 
-// warningTable lists the sentinel's obstacles, or its other warnings.
+// warningTable returns a table of the sentinel's warnings: those that prevent a failover if obstacles is true, and
+// otherwise the rest.
 func warningTable(obstacles bool) string {
 	b := header("code", "message", "remedy")
 	for _, k := range warning.Kinds() {

@@ -46,7 +46,7 @@ func freezeData(t *testing.T) {
 	}
 }
 
-// writeRewritten leaves an AOF with an RDB base and two incr files.
+// writeRewritten produces an AOF with an RDB base and two incr files.
 func writeRewritten(f *dataFolder) {
 	f.start()
 	f.runScripts("flush", "fill")
@@ -64,7 +64,7 @@ func writeRewritten(f *dataFolder) {
 	f.server.Kill()
 }
 
-// writeWithoutPreamble leaves an AOF whose base consists of commands.
+// writeWithoutPreamble produces an AOF whose base consists of commands.
 func writeWithoutPreamble(f *dataFolder) {
 	f.start("--aof-use-rdb-preamble", "no")
 	f.runScripts("flush", "fill")
@@ -73,7 +73,7 @@ func writeWithoutPreamble(f *dataFolder) {
 	f.serve("aof", "")
 }
 
-// writeNeverRewritten leaves every write in the AOF's incr file, and a dump for each compression setting.
+// writeNeverRewritten produces an AOF with every write in its incr file, and a dump for each compression setting.
 func writeNeverRewritten(f *dataFolder) {
 	f.start()
 	f.runScripts("flush", "fill", "change", "last")
@@ -90,7 +90,7 @@ func writeNeverRewritten(f *dataFolder) {
 	}
 }
 
-// writeFlushed leaves an AOF whose incr file flushes the data in its base.
+// writeFlushed produces an AOF whose incr file flushes the data in its base.
 func writeFlushed(f *dataFolder) {
 	f.start()
 	f.runScripts("fill")
@@ -116,7 +116,7 @@ func writeAfterRedis(f *dataFolder) {
 	f.serve("aof", "")
 }
 
-// writeCluster leaves the folder of a node that has all slots.
+// writeCluster produces the data folder of a cluster node that has all slots.
 func writeCluster(f *dataFolder) {
 	f.start("--cluster-enabled", "yes", "--cluster-databases", "16", "--cluster-port", fmt.Sprint(testenv.Port(f.t)))
 	f.run("CLUSTER SET-CONFIG-EPOCH 7", "CLUSTER ADDSLOTSRANGE 0 16383")
@@ -124,12 +124,13 @@ func writeCluster(f *dataFolder) {
 	f.runScripts("flush", "fill")
 	f.rewrite()
 	f.runScripts("change", "last")
-	f.serve("aof", "--cluster-allow-reads-when-down yes", // A node that has just started waits before it serves.
+	// The option is needed because a node that has just started reports the cluster as down for a while.
+	f.serve("aof", "--cluster-allow-reads-when-down yes",
 		"CLUSTER MYID", ".field cluster_my_epoch CLUSTER INFO", ".field cluster_slots_assigned CLUSTER INFO")
 }
 
-// writeStrict leaves the folder of a primary in strict mode. Without its fleet such a server serves no data and only
-// shows its in-sync set, so the data is read with strict mode off.
+// writeStrict produces the data folder of a primary in strict mode. Without its fleet such a server serves no data and
+// only shows its in-sync set, so the data is read with strict mode off.
 func writeStrict(f *dataFolder) {
 	f.start(strictArgs...)
 	fleet := startStrictFleet(f.t, f.server, f.names, 1)
@@ -145,7 +146,8 @@ func writeStrict(f *dataFolder) {
 	f.record("set-in-dump", "--appendonly no", set)
 }
 
-// dataFolder is a data folder that a server of the release being recorded is writing.
+// dataFolder is a folder in which a server of the release under test writes its data, to be archived for later releases
+// to load.
 type dataFolder struct {
 	t      *testing.T
 	dir    string
@@ -253,7 +255,8 @@ func stepsOf(commands ...string) (steps []step) {
 	return steps
 }
 
-// succeed runs commands and returns their replies. An error ends the test, since the record would silently lack a part.
+// succeed runs commands and returns their replies. An error reply ends the test, since the release's archived data
+// would otherwise be incomplete without anyone noticing.
 func succeed(t *testing.T, server *testenv.Server, steps []step) []string {
 	t.Helper()
 	all := replies(t, server, steps)

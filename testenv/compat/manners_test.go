@@ -19,8 +19,8 @@ var familyScripts = []string{
 	"streams", "strings", "transactions", "traps", "zset", "json/commands", "redis8/streams", "redis8/strings",
 }
 
-// TestScriptsInEveryManner replays each script in each manner and setting. The replies must be the recorded ones, and
-// the data must be what a polite client leaves.
+// TestScriptsInEveryManner replays each script in each [testenv.Manner] of sending requests, against each server setup.
+// The replies must be the recorded ones, and the data must be the same as after sending one request at a time.
 func TestScriptsInEveryManner(t *testing.T) {
 	for name, start := range settings {
 		t.Run(name, func(t *testing.T) {
@@ -57,7 +57,8 @@ type request struct {
 	step
 	client string
 	words  []string
-	// command is the step's command without its script verb. It is nil for a step that cannot be part of a batch.
+	// command is the step's command without a leading script verb such as ".field". It is nil for a step that cannot be
+	// part of a batch.
 	command []string
 }
 
@@ -103,7 +104,8 @@ func (r request) changesSession() bool {
 	return r.has("SELECT", "HELLO", "MULTI", "WATCH", "CLIENT", "SUBSCRIBE", "PSUBSCRIBE", "SSUBSCRIBE", "MONITOR")
 }
 
-// replay sends one script in one manner. A batch is a run of requests of one client.
+// replay sends one script in one [testenv.Manner], such as pipelined or byte by byte. Consecutive requests of the same
+// client form a batch.
 type replay struct {
 	t       *testing.T
 	setting *setting
@@ -193,7 +195,8 @@ func (s *setting) lastingData(script []request) map[string]string {
 	return data
 }
 
-// bulkRounds is enough rounds for a bulk to overflow the socket buffers in both directions.
+// bulkRounds is how many rounds of requests a large batch (a [bulk]) needs to overflow the socket buffers in both
+// directions.
 const bulkRounds = 2000
 
 // bulk is a large batch of requests, with the expected replies. Each round writes, reads and increments a counter, and
@@ -203,7 +206,8 @@ type bulk struct {
 	want     []any
 }
 
-// newBulk returns a bulk whose keys begin with name. It leaves no key behind, so it can be repeated.
+// newBulk returns a large batch of requests on keys that begin with name. The batch leaves no key behind, so it can be
+// repeated.
 func newBulk(t *testing.T, s *setting, name string, rounds int) (b bulk) {
 	t.Helper()
 	const valueBytes, roundsPerBallast = 8000, 100
@@ -219,7 +223,8 @@ func newBulk(t *testing.T, s *setting, name string, rounds int) (b bulk) {
 		add(testenv.Simple("OK"), "SET", name+":value", value)
 		add(value, "GET", name+":value")
 		add(int64(i+1), "INCR", name+":count")
-		if i%roundsPerBallast == 0 { // The ballast's DUMP is left out, as its order of fields varies.
+		// Skip the DUMP among the ballast's requests, as the order of fields in its reply varies.
+		if i%roundsPerBallast == 0 {
 			b.requests = append(b.requests, ballast[0], ballast[2])
 			b.want = append(b.want, testenv.Simple("OK"), int64(1))
 		}

@@ -10,7 +10,8 @@ import (
 	"valkey/testenv"
 )
 
-// A server that loads the module under Valkey's name ("json") stands in for release 0.3.0, which wrote the same data
+// TestDataOfTheOtherMeaningWarnsUntilItIsSaved checks the warning for data that was saved under Valkey's module name
+// ("json") and is loaded under Redis's. The server that saves it stands in for release 0.3.0, which wrote the same data
 // under either name.
 func TestDataOfTheOtherMeaningWarnsUntilItIsSaved(t *testing.T) {
 	dir := t.TempDir()

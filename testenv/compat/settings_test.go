@@ -103,7 +103,8 @@ func startFronted(t *testing.T) *setting {
 	return behindFront(t, f)
 }
 
-// behindFront returns the setting in which every client of a fleet has a kept session.
+// behindFront returns the setup in which every client connects through f's front port, which keeps its session across
+// failovers.
 func behindFront(t *testing.T, f *ha.Fleet) *setting {
 	t.Helper()
 	return &setting{

@@ -34,8 +34,9 @@ func (n moduleNames) args() (args []string) {
 	return args
 }
 
-// TestReleasedData starts today's server on each data folder of each release, under every name of the modules. The
-// server must serve what that release served. With -release it records a release's data and quorum folders instead.
+// TestReleasedData starts the current server on each data folder saved from an earlier release, once for each name
+// under which the modules can be loaded. The server must serve what that release served. With -release, the test
+// records a new release's data and quorum folders instead.
 func TestReleasedData(t *testing.T) {
 	if *release != "" {
 		t.Run("data", freezeData)
@@ -54,15 +55,15 @@ func TestReleasedData(t *testing.T) {
 
 // After an AOF base written by Redis, release 0.5.0 logged the same bytes for a flush that deleted the search
 // dictionaries and for a flush that kept them. Once the search module is loaded under another name, no server can tell
-// which it was. These patterns match the affected tests and reads.
+// which flush it was. These patterns match the affected tests and reads.
 var (
 	undecidableFolder = regexp.MustCompile(`/0\.5\.0/(own-names/base-of-redis/aof/under-redis|` +
 		`redis-names/base-of-redis/aof/under-(own|valkey))-names$`)
 	undecidableRead = regexp.MustCompile(`FT\.DICTDUMP (before-flushall|between-flushes)$`)
 )
 
-// isAnnouncedGuess reports whether read matches the undecidable patterns and the server has logged a warning about it.
-// A different reply is then excused.
+// isAnnouncedGuess reports whether read is one whose right reply no server can know (see undecidableRead), and the
+// server has logged a warning that it guessed. A different reply is then excused.
 func isAnnouncedGuess(t *testing.T, server *testenv.Server, read step) bool {
 	t.Helper()
 	return undecidableFolder.MatchString(t.Name()) && undecidableRead.MatchString(read.command) &&

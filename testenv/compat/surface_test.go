@@ -18,8 +18,8 @@ var release = flag.String("release", "", "record what the programs in VALKEY_BIN
 // of facts, such as its options. A fact is one word, and depends on neither the machine nor timing.
 type surface struct {
 	facts map[string]map[string]bool
-	// implied holds facts that follow from the others, and so are not recorded. They let a command accept more argument
-	// counts than in an earlier release.
+	// implied holds facts that follow from the others, and so are not recorded. With them, a command that accepts more
+	// argument counts than in an earlier release still matches that release's record.
 	implied map[[2]string]bool
 }
 
@@ -48,7 +48,7 @@ func (s *surface) String() string {
 	return b.String()
 }
 
-// lacks returns the facts of a record that no longer hold.
+// lacks returns the facts that an earlier release's recorded surface lists, but that no longer hold in s.
 func (s *surface) lacks(record string) (lost []string) {
 	for line := range strings.Lines(record) {
 		subject, facts, _ := strings.Cut(line, "\t")
@@ -67,14 +67,15 @@ var corrected = map[string][]string{
 	"0.3.0": {
 		bloomLimit,
 		"under Redis's names, reply to ", // That release gave the replies of Valkey's modules.
-		// These field names broke scripts that run `INFO | grep role`, by matching too.
+		// These field names contain "role", which broke scripts that run `INFO | grep role`.
 		"reply to INFO: role_epoch", "primary's reply to INFO replication: role_epoch",
 		"replica's reply to INFO replication: role_epoch", "sentinel's reply to INFO: sentinel_raft_role",
 	},
 	"0.4.0": {bloomLimit},
 }
 
-// bloomLimit is a former default that refused filters which RedisBloom accepts.
+// bloomLimit is the recorded default of bf.bloom-memory-usage-limit in earlier releases. It is allowed to change,
+// because it refused filters that RedisBloom accepts.
 const bloomLimit = "under Redis's names, directive bf.bloom-memory-usage-limit: =134217728"
 
 func isCorrected(file, fact string) bool {

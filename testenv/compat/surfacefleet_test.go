@@ -111,7 +111,7 @@ func (s *surface) addMembers(subject, at string, text []byte) {
 		return
 	}
 	for name, member := range members {
-		if name == "code" || name == "problem" { // These appear only in a decision about a transient state.
+		if name == "code" || name == "problem" { // These appear only while some transient condition lasts.
 			continue
 		}
 		s.add(subject, at+"/"+name)
@@ -151,7 +151,7 @@ const commandLines = `valkey-server --help
 // helpWord matches a flag, or the first word of an entry.
 var helpWord = regexp.MustCompile(`(?m)[ \[|]--?\w+(-\w+)*|^  [a-z][\w-]*`)
 
-// probePrograms notes exit codes, and the flags and tasks that each program's help names.
+// probePrograms records each program's exit codes, and the flags and valkey-cli tasks that its help text lists.
 func (s *surface) probePrograms(t *testing.T) {
 	t.Helper()
 	server := testenv.Start(t)

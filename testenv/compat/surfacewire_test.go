@@ -156,8 +156,8 @@ func (s *surface) addReplies(c *console, prefix, probes string) {
 	c.do("HELLO 3")
 	for line := range strings.Lines(probes) {
 		line = strings.TrimSpace(line)
-		// An earlier release may lack a command, and the resulting error is not part of the surface. Only AUTH is meant to
-		// fail.
+		// An earlier release may lack a command, and that error must not be recorded as behaviour to preserve. Only AUTH is
+		// meant to fail.
 		if reply := c.do(line); !reply.IsError() || strings.HasPrefix(line, "AUTH") {
 			s.addShape(prefix+"reply to "+line, "", reply)
 		}

@@ -9,7 +9,8 @@ import (
 	"valkey/testenv"
 )
 
-// TestProgramsShowTheRelease also checks the text before "release=", which scripts parse.
+// TestProgramsShowTheRelease checks that each program's --version names the release. It also checks the text before
+// "release=", which scripts parse.
 func TestProgramsShowTheRelease(t *testing.T) {
 	const server = `Valkey server v=9\.1\.2 sha=\S+ build=\S+ go=.+`
 	for program, before := range map[string]string{
