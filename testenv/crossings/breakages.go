@@ -142,7 +142,7 @@ func dropBetweenReplicas(t *trial, struck []*machine) (err error) {
 	return err
 }
 
-// dropNewCalls blocks new connections from all machines of the fleet to the servers in struck.
+// dropNewCalls blocks new connections from all machines of the fleet to the servers on the struck machines.
 func dropNewCalls(t *trial, struck []*machine) error {
 	return lab.DropNewCalls(hostsOf(t.machines), hostsOf(struck), serverPort)
 }

@@ -66,8 +66,8 @@ func (t *trial) observeService(when string, promised bool) {
 	}
 }
 
-// copiesKept returns an error if a server that has never restarted lacks old keys, which a later sync would hide. Such
-// a server may refuse reads, so the key count comes from INFO.
+// copiesKept returns an error if a server that has never restarted lacks preloaded keys; a later sync would hide that
+// loss. Such a server may refuse reads, so the key count comes from INFO.
 func (t *trial) copiesKept() error {
 	if f, isSharded := t.topology.(*shardedFleet); isSharded {
 		return f.copiesKept()
@@ -131,8 +131,9 @@ func (t *trial) readEqualCopies() (final *contents) {
 	return final
 }
 
-// audit checks the final data: all copies must be equal, and hold the old keys and writes that the trial promises to
-// keep. Writes that began after the time recovered must always survive.
+// audit checks the final data. All copies must be equal, and must hold the preloaded keys and the acknowledged writes,
+// as far as the trial promises to keep those. Writes that began after the fleet had recovered (at recovered) must
+// always survive.
 func (t *trial) audit(recovered time.Duration) {
 	final := t.readEqualCopies()
 	if final == nil {

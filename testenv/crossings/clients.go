@@ -121,7 +121,7 @@ func (c *clients) add(conn *testenv.Client) error {
 	return err
 }
 
-// begin returns a new tracked write, with the next number and the current time.
+// begin returns the record of a new write that the audit will track, with the next unique number and the current time.
 func (c *clients) begin() history.Write {
 	return history.Write{Number: c.lastNumber.Add(1), Span: history.Span{Call: c.t.now()}}
 }

@@ -162,8 +162,8 @@ func TestListOfCI(t *testing.T) {
 	}
 	covered := pairsOf(listed)
 	for pair := range pairsOf(allCrossings()) {
-		// CI builds no earlier release, and has no time for an operator, or to wait for writes that do not resume. It has
-		// time for only one of the values that are specific to a strict cluster.
+		// CI builds no earlier release, and has no time for the long operator event or to wait for writes that never resume.
+		// Of the states and events that are specific to a strict cluster, it has time for only one.
 		exempt := slices.Contains([]string{
 			"last-release", "operator", "breakage",
 			movingIn, adoption, shardRemoval, "new-machine", "old-folders", "stale-successor",
@@ -212,8 +212,8 @@ func TestJournalAudit(t *testing.T) {
 	}
 }
 
-// TestErasure checks that a write counts as erased if it was acknowledged, an AOF held it in full, and nothing keeps
-// it.
+// TestErasure checks that a write counts as erased if it was acknowledged and was once complete in an AOF, but no copy
+// of it is left.
 func TestErasure(t *testing.T) {
 	var log []byte
 	var writes []history.Write

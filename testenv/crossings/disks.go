@@ -15,7 +15,8 @@ import (
 // simulate a power cut.
 type disk struct {
 	dir string
-	// held is the set of tracked writes ever seen in the disk's files, except those that the operator has truncated away.
+	// held is the set of the clients' numbered writes ever seen in the disk's files, except those that the operator has
+	// truncated away.
 	held map[int64]bool
 }
 

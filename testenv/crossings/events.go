@@ -21,12 +21,13 @@ const (
 	restartsPrimary
 	isolatesPrimary
 	killsAll
-	// rollsBack reverts a shard to its state from before it gave its slot away.
+	// rollsBack reverts a shard's data to a time when it still owned the slot that it has since given away.
 	rollsBack
-	// operated is an operator's random sequence, which may do any kind of harm. Such an event repairs and checks the fleet
-	// itself.
+	// operated is a random sequence of an operator's actions, which may do any kind of harm. Such an event repairs and
+	// checks the fleet itself.
 	operated
-	// foretold kills the primary after a breakage, and checks only whether CKQUORUM predicted the outcome.
+	// foretold kills the primary after an operator's mistake (see [breakage]), and checks only whether CKQUORUM predicted
+	// the outcome.
 	foretold
 )
 
@@ -83,8 +84,9 @@ var events = []*event{
 	{name: "breakage", harm: foretold, fits: canBeBroken, install: installBreakable, happen: breakAndCompare},
 }
 
-// canBeOperated reports whether the operator event fits c. It excludes eviction, whose cache is too large for the
-// disks, and all states but healthy, because the operator's steps create their own faults.
+// canBeOperated reports whether trial c can have the event "operator", a sequence of an operator's actions. Eviction
+// rules that out, as its cache is too large for the disks. So does any starting state but healthy, as the actions
+// create their own faults.
 func canBeOperated(c crossing) bool {
 	return c.mode == strict && c.persistence != noFiles && c.state.name == healthy && !c.feature.evicts
 }

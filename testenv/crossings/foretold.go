@@ -17,7 +17,8 @@ import (
 // primary, and compares the outcome with the answer. A wrong yes fails the trial, and so does a wrong no.
 
 const (
-	// askAfter is the delay between a breakage and CKQUORUM, long enough for the sentinels to find a stopped process down.
+	// askAfter is the delay between breaking something and asking CKQUORUM. It is long enough for the sentinels to find a
+	// stopped process down.
 	askAfter = downAfter + 2*time.Second
 	// steadyFor is how long a new primary must keep serving. That is long enough for the sentinels to find it down if they
 	// cannot connect to it.
@@ -129,8 +130,8 @@ type forecast struct {
 // finalCode matches the code at the end of a warning.
 var finalCode = regexp.MustCompile(`\[[a-z-]+\]$`)
 
-// foresee asks CKQUORUM. An OK with a warning counts as a no if `SENTINEL MASTER` shows that warning as
-// failover-obstacle.
+// foresee asks CKQUORUM whether writes would resume without the primary. An OK with a warning counts as a no if
+// `SENTINEL MASTER` shows that warning as failover-obstacle.
 func foresee(sentinel *process) (f forecast, err error) {
 	f.reply, err = sentinel.ask("SENTINEL", "CKQUORUM", ha.Name)
 	if errorCode(err) == "NOQUORUM" {
@@ -147,7 +148,7 @@ func foresee(sentinel *process) (f forecast, err error) {
 	return f, err
 }
 
-// compare returns an error unless the forecast has come true.
+// compare returns an error unless CKQUORUM's forecast has come true. outage is nil if writes have resumed.
 func (f forecast) compare(outage error) error {
 	switch {
 	case f.resumes && outage != nil:

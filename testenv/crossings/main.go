@@ -35,8 +35,8 @@ type options struct {
 	trials   string
 	seed     uint64
 	parallel int
-	// breakages, if not 0, is the number of trials in a run of only the breakage event. round, if not 0, selects one of
-	// those trials.
+	// breakages, if not 0, replaces the plan by that many trials of the event "breakage" (see foretold.go). round, if not
+	// 0, runs only the trial with that number.
 	breakages, round int
 	limit            time.Duration
 	list             bool

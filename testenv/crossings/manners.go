@@ -10,19 +10,19 @@ import (
 )
 
 const (
-	// batchWrites is how many tracked writes are sent as one batch in the trial's manner. A batch is sent every
-	// batchPause.
+	// batchWrites is how many tracked writes sendBatch sends at once. A batch is sent every batchPause.
 	batchWrites = 5
 	batchPause  = 250 * time.Millisecond
 )
 
-// mannerFits reports whether all servers of a trial are expected to cope with its manner. An earlier release may drop
-// the requests that follow a large value.
+// mannerFits reports whether all servers of a trial are expected to cope with the way its clients send requests
+// (c.manner). An earlier release may drop the requests that follow a large value.
 func (c crossing) mannerFits() bool {
 	return c.manner != testenv.LargeValues || c.state.needs != needsRelease
 }
 
-// prepareManner builds the ballast requests, if the trial's manner is LargeValues.
+// prepareManner builds the large requests that precede each batch (see [testenv.Ballast]), if the trial sends in the
+// manner LargeValues.
 func (c *clients) prepareManner() error {
 	if c.t.manner != testenv.LargeValues {
 		return nil
@@ -36,8 +36,8 @@ func (c *clients) prepareManner() error {
 	return err
 }
 
-// sendBatch makes several tracked writes in the trial's manner, over a new connection. It fails if a reply is missing,
-// and not if a reply is an error.
+// sendBatch makes several writes that the audit tracks, over a new connection and in the trial's [testenv.Manner] of
+// sending. It fails if a reply is missing, but not if a reply is an error.
 func (c *clients) sendBatch() error {
 	conn, err := c.connect()
 	if err != nil {

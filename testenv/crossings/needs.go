@@ -35,7 +35,8 @@ const (
 // library returns the path of the compiled test module.
 func (o options) library() string { return filepath.Join(o.dir, "worker.so") }
 
-// findMissing returns why each need cannot be met, or nil where it can. It fails if no trial can run.
+// findMissing returns, for each prerequisite of trials (such as a C compiler), why it is missing, or nil if it is
+// there. It fails if no trial can run.
 func findMissing(o options) (map[need]error, error) {
 	for _, name := range []string{serverProgram, sentinelProgram, cliProgram} {
 		if err := o.findProgram(name); err != nil {

@@ -26,7 +26,8 @@ const (
 	bulkKeys, bulkBytes = 32, 64 << 10
 	// replacedFolder is where each restore saves the data that it replaces.
 	replacedFolder = "replaced"
-	// bannerKey holds the value banner, which no check reads, so that the step "edit" has something to change in the AOF.
+	// bannerKey is set to the text banner, which no check reads. It gives the operator's step "edit" something harmless to
+	// change in the AOF.
 	bannerKey, banner = tag + "banner", "welcome"
 )
 
@@ -77,7 +78,7 @@ func operate(t *trial) error {
 
 func (o *operator) chance(n int) bool { return o.random.IntN(n) == 0 }
 
-// note adds to the description of the sequence.
+// note logs a step, and adds it to the list of steps that the operator has taken.
 func (o *operator) note(format string, args ...any) {
 	o.taken = append(o.taken, fmt.Sprintf(format, args...))
 	o.say("step: "+format, args...)

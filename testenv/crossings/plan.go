@@ -25,7 +25,8 @@ var modes = []mode{async, strict, cluster, strictCluster}
 
 func (m mode) isStrict() bool { return m == strict || m == strictCluster }
 
-// crossing is the combination that one trial runs: one value of each dimension. Names are unique across the dimensions.
+// crossing is the combination that one trial runs: a mode, a feature, a state, an event and so on. No name is used in
+// two of these dimensions.
 type crossing struct {
 	mode        mode
 	feature     *feature
@@ -58,12 +59,13 @@ func (c crossing) hasAll(values []string) bool {
 	return !slices.ContainsFunc(values, func(v string) bool { return !slices.Contains(own, v) })
 }
 
-// meeting is two or three values that some trial of a full run must combine.
+// meeting is a combination of two or three values (of mode, feature, state and so on) that some trial of a full run
+// must cover.
 type meeting [3]string
 
-// meetings returns the combinations that the crossing covers: all pairs of its values, and some triples. A crash must
-// meet every state in every mode, because each mode has different rules for choosing a successor. The operator must
-// meet every feature with every persistence, because each of its trials draws different steps.
+// meetings returns the combinations that a trial of c covers: all pairs of its values, and some triples. A crash must
+// be tried with every state in every mode, because each mode has different rules for choosing a successor. The event
+// "operator" must be tried with every feature and every persistence, because each of its trials draws different steps.
 func (c crossing) meetings() (all []meeting) {
 	values := c.values()
 	for i, first := range values {
@@ -164,8 +166,8 @@ func parseTrials(text string) (listed []crossing, err error) {
 	return listed, nil
 }
 
-// plan chooses crossings until they cover all meetings of the candidates. It greedily picks the crossing that adds the
-// most, so a run that is cut short has still covered much.
+// plan chooses crossings until they cover every required pair and triple of values (see [meeting]) in the candidates.
+// It greedily picks the crossing that adds the most, so a run that is cut short has still covered much.
 func plan(candidates []crossing, seed uint64) (planned []crossing) {
 	order := rand.New(rand.NewPCG(seed, 0)).Perm(len(candidates))
 	gains := make([]int, len(candidates))

@@ -1,7 +1,8 @@
 package main
 
-// What a trial promises follows from its crossing alone, according to docs/durability.md, docs/cluster.md and
-// docs/operations.md. Nothing that a server reports can excuse a broken promise.
+// This file says what each trial must preserve. That follows only from the trial's combination of settings (its
+// crossing), according to docs/durability.md, docs/cluster.md and docs/operations.md. Nothing that a server reports can
+// excuse a broken promise.
 
 // keepsOldData reports whether the data from before the faults must survive. Every server has it, and has saved it if
 // it saves at all, so it is lost only with the last process that has it in memory.
@@ -42,17 +43,17 @@ func (c crossing) keepsWrites() bool {
 	}
 }
 
-// failsUnderLastRelease reports whether the last release has a known defect as this crossing's primary, and so must
-// start as a replica. It writes no checksums, and lets a module's thread write during a hand-over.
+// failsUnderLastRelease reports whether this trial would hit a known defect if the previous release ran the primary, so
+// that release must start as a replica. It writes no checksums, and lets a module's thread write during a hand-over.
 func (c crossing) failsUnderLastRelease() bool {
 	return c.state.needs == needsRelease && (c.event.name == damagedRestart || c.feature.needs == needsModules)
 }
 
-// servesThroughEvent reports whether a fleet that serves in the state must also serve before the event is repaired.
-// Two faults at once carry no such promise.
+// servesThroughEvent reports whether a fleet that serves in the trial's starting state must also serve after the event,
+// before its damage is repaired. That is not promised if both the state and the event are faults.
 func (c crossing) servesThroughEvent() bool { return !c.state.fault || c.event.harm == harmless }
 
-// mustSucceed reports whether an operator's request has no reason to be refused.
+// mustSucceed reports whether the operator's request in this trial must succeed, as nothing justifies a refusal.
 func (c crossing) mustSucceed() bool {
 	if (c.event.name == slotMove || c.event.name == shardRemoval) && c.feature.evicts {
 		return false // The slot fills its source's maxmemory, so it may not fit into the target's.
@@ -66,8 +67,8 @@ func (c crossing) mustSucceed() bool {
 // keepsCounters reports whether every acknowledged increment of a kept session must be applied exactly once.
 func (c crossing) keepsCounters() bool { return c.keepsWrites() && c.event.name != restoration }
 
-// keepsSessions reports whether a kept session must notice nothing but a pause. That requires a successor that has
-// replicated the primary without a break, and runs the current release.
+// keepsSessions reports whether a client of the front port must notice nothing but a pause. That requires a new primary
+// that has replicated the old one without a break, and runs the current release.
 func (c crossing) keepsSessions() bool {
 	followed := c.event.harm != killsAll && c.event.name != restoration
 	return followed && !c.state.fault && c.state.needs != needsRelease

@@ -18,7 +18,7 @@ type report struct {
 	planned int
 
 	passed, flaky, excused, failed int
-	// skipped counts trials by what they lacked.
+	// skipped counts the skipped trials by the prerequisite that was missing.
 	skipped map[string]int
 }
 
@@ -36,8 +36,8 @@ func (r *report) skip(c crossing, missing map[need]error) bool {
 	return false
 }
 
-// collect reports results as they come. A trial with a failure that is neither known nor grave is repeated once, alone,
-// after all trials have ended. repeat returns false if the run ends before the repetition does.
+// collect reports results as they come. A trial whose failure is neither in known.txt nor a [grave] one is repeated
+// once, alone, after all trials have ended. repeat returns false if the run ends before the repetition does.
 func (r *report) collect(results <-chan result, repeat func(first result) (result, bool)) {
 	var doubtful []result
 	for res := range results {

@@ -21,8 +21,8 @@ const (
 	blockSeconds = "0.05"
 )
 
-// canKeepSessions reports whether the feature "receipts" fits c: only in strict mode, and not with the events that run
-// their own checks.
+// canKeepSessions reports whether c can run with the feature "receipts" (sessions that survive a crash of the primary):
+// only in strict mode, and not with the events that run their own checks.
 func canKeepSessions(c crossing) bool {
 	return c.mode == strict && c.event.harm != operated && c.event.harm != foretold
 }
@@ -58,7 +58,8 @@ type session struct {
 	key string
 	// least and most bound the counter: it is at least the last reply, and at most that plus the unanswered increments.
 	least, most int64
-	// broken is the first error or closed connection. miscount describes the first reply outside least and most.
+	// broken is the first error or closed connection. miscount describes the first reply that did not fit the counter's
+	// expected value.
 	broken, miscount error
 }
 
@@ -91,7 +92,8 @@ func (s *session) increment(conn *testenv.Client, now time.Duration) error {
 	return nil
 }
 
-// note checks the replies for the counter before an increment, for the increment, and for the counter afterwards.
+// note checks three replies against the session's counter: its value before an increment, the increment's result, and
+// its value afterwards.
 func (s *session) note(before, result, after any) (err error) {
 	was, _ := before.(int64)
 	count, _ := result.(int64)

@@ -22,26 +22,27 @@ const (
 
 func (s *state) isMove() bool { return s.name == movingOut || s.name == movingIn }
 
-// shardsAtRest reports whether the crossing has a strict cluster in which no move is under way before the event.
+// shardsAtRest reports whether the trial runs a strict cluster in which no slot move is under way before the trial's
+// event.
 func (c crossing) shardsAtRest() bool { return c.mode == strictCluster && !c.state.isMove() }
 
-// canBeMoving reports whether the moving states fit c. It excludes eviction, with which the slot may not fit into its
-// target.
+// canBeMoving reports whether trial c can start with a slot move under way. Eviction rules that out, because the slot
+// might not fit into the target's maxmemory.
 func canBeMoving(c crossing) bool { return c.mode == strictCluster && !c.feature.evicts }
 
-// canMoveFreely is the fits function of the events that need a move to succeed and that create their own faults. It
-// excludes nearlyFull, because a slot that takes most of maxmemory may not fit into its target along with the move's
-// buffers.
+// canMoveFreely reports whether trial c can have an event that needs a slot move to succeed and creates its own faults.
+// It excludes the state nearlyFull, because a slot that takes most of maxmemory may not fit into its target along with
+// the move's buffers.
 func canMoveFreely(c crossing) bool {
 	return c.shardsAtRest() && canBeMoving(c) && !c.state.fault && c.state.name != nearlyFull
 }
 
 func (t *trial) shards() *shardedFleet { return t.topology.(*shardedFleet) }
 
-// beginMovingOut makes the first primary the source of a long move.
+// beginMovingOut makes the initial primary the source of a slowed-down slot move.
 func beginMovingOut(t *trial) error { return t.beginLongMove(t.shards().home, t.shards().away) }
 
-// beginMovingIn makes the first primary the target of a long move.
+// beginMovingIn makes the initial primary the target of a slowed-down slot move.
 func beginMovingIn(t *trial) error {
 	f := t.shards()
 	if err := f.move(f.home, f.away); err != nil {
@@ -119,7 +120,8 @@ func replaceMachine(t *trial) error {
 	return nil
 }
 
-// restoreOldFolders moves the slot away, and then starts the home shard from copies of its folders that still own it.
+// restoreOldFolders moves the slot to the other shard, and then restarts the original shard from old copies of its
+// folders, according to which it still owns the slot.
 func restoreOldFolders(t *trial) error {
 	f := t.shards()
 	home := f.members(f.home)
@@ -147,8 +149,8 @@ func restoreOldFolders(t *trial) error {
 	return t.forceIfAdvised()
 }
 
-// forceStaleReplica moves the slot away while a replica is down. Then the primary goes down, and the other replica
-// loses its disk, so only FORCE gives the home shard a primary.
+// forceStaleReplica moves the slot out of its shard while one replica is down. Then the primary goes down and the other
+// replica loses its disk, so only FAILOVER FORCE can give that shard a primary.
 func forceStaleReplica(t *trial) error {
 	t.victim.server.stop(syscall.SIGKILL)
 	if err := t.moveAwayUnderLoad(); err != nil {
@@ -187,8 +189,8 @@ func (t *trial) moveAwayUnderLoad() error {
 	return t.await(patience, t.clients.tryService)
 }
 
-// forceIfAdvised waits until the home shard has a primary that takes commands, and sends FAILOVER FORCE if CKQUORUM
-// advises it. Meanwhile new clients keep trying the home shard for the slot.
+// forceIfAdvised waits until the slot's original shard has a primary that takes commands, and sends FAILOVER FORCE if
+// CKQUORUM advises it. Meanwhile new clients keep asking that shard for the slot.
 func (t *trial) forceIfAdvised() error {
 	home, sentinel := t.shards().home, t.first.sentinel
 	leads := func(m *machine) bool {

@@ -23,8 +23,8 @@ type shardedFleet struct {
 	cluster    ha.StrictCluster
 }
 
-// canBeSharded reports whether the crossing's other values allow a strict cluster. Shards need append-only files, and
-// the last release cannot run a shard.
+// canBeSharded reports whether the trial's other settings allow a strict cluster. Shards need append-only files, and
+// the previous release cannot run a shard.
 func (c crossing) canBeSharded() bool {
 	return (c.persistence == aofEverysec || c.persistence == aofAlways) && c.state.needs != needsRelease
 }
@@ -91,7 +91,8 @@ func (f *shardedFleet) members(s *ha.Fleet) (members []*machine) {
 	return members
 }
 
-// locate tries the home shard first, so clients write to it if it ever serves a slot that it has given away.
+// locate tries the slot's original shard first, so that clients write there, and expose the bug, if that shard ever
+// serves the slot after giving it away.
 func (f *shardedFleet) locate() (*machine, error) { return f.t.locateOwner() }
 
 func (f *shardedFleet) move(from, to *ha.Fleet) error {
@@ -114,7 +115,8 @@ func keysInSlot(server *process) (int, error) {
 	return strconv.Atoi(reply)
 }
 
-// copiesKept requires at least one of the shards to have the old keys, since a move may have succeeded or failed.
+// copiesKept returns an error unless at least one of the two shards has the keys that were written before the first
+// fault. Either shard will do, since a slot move may have succeeded or failed.
 func (f *shardedFleet) copiesKept() error {
 	atHome, away := keptOn(f.members(f.home), keysInSlot), keptOn(f.members(f.away), keysInSlot)
 	if atHome != nil && away != nil {

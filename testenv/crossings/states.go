@@ -28,7 +28,8 @@ type state struct {
 	// mayStop reports whether the docs allow the fleet to refuse writes in this state.
 	mayStop func(*trial) bool
 	data    oldData
-	// prepare runs before the first start, enter under load, and leave once all processes run again.
+	// prepare runs before the fleet first starts. enter puts the fleet into the state while clients write. leave ends the
+	// state once all processes run again.
 	prepare, enter, leave func(*trial) error
 }
 
@@ -116,7 +117,7 @@ func outrunVictim(t *trial) error {
 	return err
 }
 
-// forceFullSync forces the victim into a full sync, and waits until any of fields is 1 in its INFO.
+// forceFullSync forces the replica t.victim into a full sync, and waits until any of fields is 1 in its INFO.
 func forceFullSync(t *trial, fields ...string) error {
 	if err := outrunVictim(t); err != nil {
 		return err
@@ -218,13 +219,14 @@ func fillDisk(t *trial) error {
 	return nil
 }
 
-// oddSetting is something that only the first primary has, with a write of oddKey that depends on it.
+// oddSetting is configuration that only the first primary has, such as a module, together with a write of oddKey that
+// needs it.
 type oddSetting struct {
 	config string
 	use    []command
 }
 
-// oddKey is left out of all comparisons, since only one server can hold it.
+// oddKey is left out of all comparisons, since only the server with the oddSetting can store it.
 const oddKey = tag + "odd"
 
 var oddSettings = []oddSetting{
@@ -241,8 +243,8 @@ func useOddSetting(t *trial) error {
 	return nil
 }
 
-// spreadOddSetting restarts one replica after another with the odd setting until the fleet recovers, as an operator
-// would.
+// spreadOddSetting gives the first primary's extra setting (see [oddSetting]) to one replica after another, restarting
+// each, until the fleet recovers. That is what an operator would do.
 func spreadOddSetting(t *trial) error {
 	for _, m := range t.copies {
 		if m == t.first || t.await(holdTime, t.whole) == nil || !t.first.isPrimary() {

@@ -230,8 +230,8 @@ func (o *operator) onFiles(m *machine, change func() error) error {
 	return m.server.start()
 }
 
-// onLog applies change to the content of a random server's newest AOF file. Writes that the change removes are deleted
-// from that disk's held set, so the audit does not require them.
+// onLog applies change to the content of a random server's newest AOF file. Writes that the change removes no longer
+// count as held by that disk, so the audit does not require them.
 func (o *operator) onLog(verb string, change func(content []byte) []byte) error {
 	if o.persistence == snapshots {
 		return o.restartServer()
@@ -325,7 +325,7 @@ func (o *operator) restartServer() error {
 	return o.onFiles(m, o.survey)
 }
 
-// stopAll shuts everything down cleanly, and then starts two machines or all.
+// stopAll shuts everything down cleanly, and then starts either all machines or all but one.
 func (o *operator) stopAll() (err error) {
 	o.note("stop all")
 	for _, m := range o.shuffled() {

@@ -17,12 +17,14 @@ import (
 	"valkey/testenv/chaos/history"
 )
 
-// The trial finds out from the files which tracked writes a disk holds. No server of the fleet is asked.
+// A trial reads a disk's files to find out which of the clients' numbered ("tracked") writes it holds. No server of the
+// fleet is asked.
 
 // asideFolder is where a server keeps what it has set aside, below its data folder.
 const asideFolder = "set-aside"
 
-// loggedWrite matches a tracked write in an append-only file, or in a piece of a replication stream.
+// loggedWrite matches a tracked write (a client's addition of a unique number to journalKey) in an append-only file, or
+// in a piece of a replication stream.
 var loggedWrite = regexp.MustCompile(regexp.QuoteMeta(journalKey) + `\r\n\$\d+\r\n(\d+)\r\n`)
 
 // readFiles returns the finished dumps and logs below a folder, by their paths.
@@ -57,8 +59,8 @@ func (o *operator) writesIn(files map[string][]byte) (map[int64]bool, error) {
 	return found, nil
 }
 
-// writesInFile returns the tracked writes in one file. It searches an AOF directly. A dump is loaded into a server
-// outside the fleet, and the result is cached.
+// writesInFile returns the numbers of the clients' tracked writes that one file contains. It searches an AOF directly.
+// A dump is loaded into a server outside the fleet, and the result is cached.
 func (o *operator) writesInFile(path string, content []byte) (numbers []int64, err error) {
 	if filepath.Ext(path) == ".aof" {
 		for _, match := range loggedWrite.FindAllSubmatch(content, -1) {
@@ -82,7 +84,7 @@ func (o *operator) writesInFile(path string, content []byte) (numbers []int64, e
 	return numbers, err
 }
 
-// onDisk returns the tracked writes that a machine's disk holds now, after it has been synced.
+// onDisk syncs a machine's disk, and returns the numbers of the clients' writes that it holds now.
 func (o *operator) onDisk(m *machine) (map[int64]bool, error) {
 	m.server.child.Signal(syscall.SIGSTOP)
 	files, err := readFiles(m.disk.dir)
@@ -94,7 +96,7 @@ func (o *operator) onDisk(m *machine) (map[int64]bool, error) {
 	return o.writesIn(files)
 }
 
-// survey adds the tracked writes that are now on each disk to that disk's held set.
+// survey records, in each disk's held set, which of the clients' writes its files contain now.
 func (o *operator) survey() error {
 	for _, m := range o.machines {
 		found, err := o.onDisk(m)
@@ -106,8 +108,8 @@ func (o *operator) survey() error {
 	return nil
 }
 
-// auditDisks checks that every acknowledged write that a surviving disk has ever held still exists: in served, in data
-// that a server has set aside, or in the data that a restore has saved.
+// auditDisks checks that no acknowledged write that a surviving disk has ever held was erased. Each must be in served
+// (the writes that the fleet now serves), in data that a server has set aside, or in the data that a restore has saved.
 func (o *operator) auditDisks(served map[int64]bool) error {
 	kept := maps.Clone(served)
 	folders := []string{filepath.Join(o.access.host.Dir, replacedFolder)}
@@ -135,7 +137,7 @@ func (o *operator) auditDisks(served map[int64]bool) error {
 	return errors.Join(all...)
 }
 
-// erased returns the acknowledged writes that are in held but not in kept.
+// erased returns the acknowledged writes that a disk once had (held) and that exist nowhere now (are not in kept).
 func erased(writes []history.Write, held, kept map[int64]bool) []history.Write {
 	return slices.DeleteFunc(slices.Clone(writes), func(w history.Write) bool {
 		return w.Outcome != history.Acknowledged || !held[w.Number] || kept[w.Number]

@@ -154,12 +154,13 @@ func restore(t *trial) error {
 	const replacedFile = "replaced.rdb"
 	refusal := t.task("restore", backupFile, "--yes", "--save-to", replacedFile)
 	if t.state.isMove() {
-		// Refresh t.copies, which changes when the move ends. If this fails, the repair reports it.
+		// Refresh t.copies, the machines that hold the data, which change when the slot move ends. A failure here is reported
+		// later, when the trial repairs the fleet.
 		_ = t.await(patience, t.whole)
 	}
 	t.judgeRequest(refusal, func(server *process) (bool, error) {
-		// The task skips a replica whose full disk keeps it from syncing with the primary. The audit compares that replica
-		// after the repair.
+		// The task skips a replica whose full disk keeps it from syncing with the primary. That replica's data is checked at
+		// the end of the trial, once the disk has space again.
 		if refusal == nil && t.state.name == fullDisk && server == t.victim.server && !t.victim.isPrimary() {
 			return true, nil
 		}

@@ -24,9 +24,9 @@ const (
 	// on a busy machine can lose writes.
 	calmDownAfter = 5 * downAfter
 	locateMax     = time.Second
-	// locateOwnerMax replaces locateMax for a cluster node, which may have a slow disk. A new connection is accepted in
-	// one event loop iteration and answered in the next, and each iteration may wait for another thread's fsync before its
-	// own.
+	// locateOwnerMax is the timeout for asking a cluster node whether it serves the slot. It exceeds locateMax because the
+	// node may have a slow disk: a new connection is accepted in one event loop iteration and answered in the next, and
+	// each iteration may wait for another thread's fsync before its own.
 	locateOwnerMax = locateMax + 6*fsyncDelayMicros*time.Microsecond
 
 	tlsBusConfig = "tls-cluster yes\n"
@@ -161,7 +161,7 @@ func (f *sentinelFleet) requestFailover() error {
 type shardedCluster struct {
 	t    *trial
 	view ha.Cluster
-	// layout is from when the cluster was last whole.
+	// layout is the cluster's shards and roles when it was last fully healthy.
 	layout ha.Layout
 }
 

@@ -27,7 +27,7 @@ const (
 	pollEvery = 250 * time.Millisecond
 )
 
-// trial is one run of a crossing.
+// trial is one run of a crossing: one combination of mode, feature, starting state and event.
 type trial struct {
 	options
 	crossing
@@ -42,17 +42,19 @@ type trial struct {
 	machines []*machine
 	// copies are the machines that hold the data. The first was the primary when the fleet was last healthy.
 	copies []*machine
-	// first is the initial primary, which the event targets. victim is the machine that the state affects.
+	// first is the initial primary, which the trial's event targets. victim is the machine that suffers the trial's
+	// starting condition (see [state]), such as a full disk.
 	first, victim *machine
 	clients       *clients
 	// front is the clients' front port, if the feature has one.
 	front *process
 
-	// replaced is the journal that a restore has saved before it replaced the data.
+	// replaced holds the numbers that clients had written before a restore, read from the file in which the restore saved
+	// the old data.
 	replaced []int64
 	// otherAuthority is a CA that the fleet does not trust. It is set only for a breakage with TLS.
 	otherAuthority *testenv.Authority
-	// outcome is a remark for the report.
+	// outcome is a remark for the report, such as whether writes resumed after an operator's mistake.
 	outcome  string
 	failures []failure
 	// cleanups run once all processes have ended.
@@ -151,7 +153,8 @@ func (t *trial) start() error {
 	return t.await(recoveryMax, t.whole)
 }
 
-// fill writes the old data, and waits until every copy has it in memory and in its files.
+// fill writes the initial data (see [oldData]), and waits until every server that should hold it has it in memory and
+// in its files.
 func (t *trial) fill() error {
 	t.say("filling")
 	data := t.state.data
@@ -187,7 +190,8 @@ func (t *trial) secure(server *process, name string) error {
 	return err
 }
 
-// cross enters the state, runs the event, repairs both, and checks the outcome.
+// cross puts the fleet into the trial's starting state, runs the trial's event, repairs the damage of both, and checks
+// the outcome.
 func (t *trial) cross() (err error) {
 	if t.clients, err = startClients(t); err != nil {
 		return err
@@ -348,7 +352,7 @@ func (t *trial) draw(subject string, n int) int {
 	return rand.New(rand.NewPCG(t.seed, uint64(stream))).IntN(n)
 }
 
-// await polls obstacle slowly, because each poll makes new connections.
+// await polls until obstacle returns nil. It polls slowly, because each poll makes new connections.
 func (t *trial) await(limit time.Duration, obstacle func() error) error {
 	return testenv.PollEvery(t.ctx, limit, pollEvery, obstacle)
 }
