@@ -10,8 +10,8 @@ import (
 	"valkey/testenv"
 )
 
-// open makes the server lead the first in-sync set of the claim numbered round, with one replica. forced marks the
-// claim as the result of an operator's FORCE.
+// open makes the server the primary of a new in-sync set, with one replica. The set is the first under a claim (the
+// right to issue in-sync sets) with the number round. forced marks the claim as the result of an operator's FORCE.
 func (n *strictNode) open(round uint64, forced bool, replica *strictNode) {
 	x := syncset.Set{Number: syncset.Number{Round: round, Group: 1, Count: 1}}
 	for _, m := range []*strictNode{n, replica} {
@@ -25,8 +25,9 @@ func (n *strictNode) open(round uint64, forced bool, replica *strictNode) {
 	n.awaitLease()
 }
 
-// TestStrictAncestryOutlivesRestarts checks that a replica derives the same ancestry as its primary from the
-// replication stream, and that both an AOF and a dump preserve it.
+// TestStrictAncestryOutlivesRestarts checks that a replica derives the same ancestry (the earlier series of in-sync
+// sets that its data descends from) as its primary from the replication stream, and that both an AOF and a dump
+// preserve it.
 func TestStrictAncestryOutlivesRestarts(t *testing.T) {
 	t.Parallel()
 	for name, args := range map[string][]string{"log": {"--appendonly", "yes", "--appendfsync", "always"}, "dump": {}} {
@@ -50,7 +51,8 @@ func TestStrictAncestryOutlivesRestarts(t *testing.T) {
 }
 
 // TestStrictKeepsDataFromAnotherHistory checks that a replica refuses a full sync from a primary with an unrelated
-// history, even if that primary's in-sync set has a higher number, until the primary's claim is forced.
+// history, even if that primary's in-sync set has a higher number, until that primary gets a set from an operator's
+// FORCE.
 func TestStrictKeepsDataFromAnotherHistory(t *testing.T) {
 	old, _, keeper := strictTrio(t)
 	begins(t, old.Client(t).Do("SET", "k", "old"), "OK")

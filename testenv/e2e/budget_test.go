@@ -17,7 +17,8 @@ import (
 func TestClientsCannotFillTheContainer(t *testing.T) {
 	const limit = 48 << 20
 	megabyte := strings.Repeat("v", 1<<20)
-	// repeat returns enough copies of a request to reach total bytes, where each is the size of one request or its reply.
+	// repeat returns total/each copies of a request. The argument each is the size in bytes of one request, or of its
+	// reply.
 	repeat := func(total, each int, args ...any) []byte {
 		return bytes.Repeat(testenv.AppendCommand(nil, args...), total/each)
 	}

@@ -72,7 +72,7 @@ func TestAShardFollowsItsLastSlot(t *testing.T) {
 	testenv.Linked(t, replica.Client(t))
 }
 
-// TestAnOpenSlotSurvivesACrash kills both ends as soon as a key has moved.
+// TestAnOpenSlotSurvivesACrash kills the source and the target of a slot migration as soon as a key has moved.
 func TestAnOpenSlotSurvivesACrash(t *testing.T) {
 	t.Parallel()
 	const key, slot = "foo", 12182
@@ -81,7 +81,7 @@ func TestAnOpenSlotSurvivesACrash(t *testing.T) {
 	target, source := c[0], c[1]
 	from, to := source.Client(t), target.Client(t)
 	from.Do("SET", key, "kept")
-	for _, open := range []int{slot - 1, slot} { // The second slot is opened right after the first was saved.
+	for _, open := range []int{slot - 1, slot} { // The second SETSLOT comes right after the first was saved.
 		to.Do("CLUSTER", "SETSLOT", open, "IMPORTING", source.ID)
 		from.Do("CLUSTER", "SETSLOT", open, "MIGRATING", target.ID)
 	}

@@ -47,8 +47,8 @@ func crashAndSee(t *testing.T, primary, replica *testenv.Node) (tookOver bool) {
 	return tookOver
 }
 
-// TestAReplicaInSyncReplacesACrashedPrimary retries if the replica waits for the node timeout, which it must do after
-// being starved of CPU.
+// TestAReplicaInSyncReplacesACrashedPrimary checks that the replica takes over without waiting for the node timeout. A
+// replica that was starved of CPU does have to wait, so the test then retries.
 func TestAReplicaInSyncReplacesACrashedPrimary(t *testing.T) {
 	t.Parallel()
 	c, primary, replica := startReplicatedShard(t, "--appendonly", "yes")

@@ -30,8 +30,8 @@ func cliFails(t *testing.T, cause string, args ...string) {
 	}
 }
 
-// TestClusterRestore runs on nodes without CONFIG. It restores onto another layout of slots while a replica is down,
-// and then undoes that from the folder of replaced data.
+// TestClusterRestore runs on nodes with CONFIG disabled. It restores onto another layout of slots while a replica is
+// down, and then undoes that from the folder where the restore saved the old data.
 func TestClusterRestore(t *testing.T) {
 	t.Parallel()
 	const keys = 300

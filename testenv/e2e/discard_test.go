@@ -22,8 +22,8 @@ func awaitReply(t *testing.T, c *testenv.Client, text string, command ...any) {
 	})
 }
 
-// unloadable holds scripts whose writes only a server with the arguments in roomy can load. Each is keyed by what a
-// default server lacks.
+// unloadable holds scripts whose writes a server can load only if it was started with the arguments in roomy. Each
+// script's key in the map names what a default server lacks.
 var (
 	roomy      = []string{"--loadmodule", "json", "--databases", "32", "--repl-diskless-sync-delay", "0"}
 	unloadable = map[string]string{

@@ -13,8 +13,9 @@ import (
 	"valkey/testenv/calls"
 )
 
-// TestHugeRestores covers RESTOREs so large that the work takes over the buffer in which the payload arrived. The
-// requests after the payload must still run in order, even if it is refused, and a client may disconnect at any time.
+// TestHugeRestores covers RESTOREs so large that the command takes over the client's query buffer, which holds the
+// payload. Later requests must still run in order, even if the payload is refused, and a client may disconnect at any
+// time.
 func TestHugeRestores(t *testing.T) {
 	t.Parallel()
 	const members = 100_000 // a payload of 1.7 MB

@@ -84,8 +84,8 @@ func TestKeptSessionsOverTLS(t *testing.T) {
 	begins(t, answer(stranger, "PING"), "MASTERDOWN") // The servers require a client certificate.
 }
 
-// resumeSession acts as a front port: it resumes a kept session from the state made of commands and residue, and
-// returns the server's answer.
+// resumeSession acts as a front port that resumes a session on s. It sends commands, which rebuild the session's state,
+// and residue, the state that no command can set. It returns the server's answer.
 func resumeSession(t *testing.T, s *testenv.Server, commands, residue string) (*testenv.Client, any) {
 	t.Helper()
 	c := s.Client(t)

@@ -98,7 +98,7 @@ func TestPauseDropsWhatValkeyDrops(t *testing.T) {
 	timedOut.Close()
 	awaitCount(t, admin, "connected_clients", 1)
 
-	// After a stall, the server may read the request and the EOF of a client that has timed out together.
+	// After a stall, the server may find both the request and the EOF of a timed-out client in one read.
 	timedOut = s.Client(t)
 	awaitCount(t, admin, "connected_clients", 2)
 	s.Signal(syscall.SIGSTOP)

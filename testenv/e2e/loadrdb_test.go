@@ -77,7 +77,7 @@ func testUploads(t *testing.T, firstStep string) {
 	unchanged()
 
 	c = upload(file, "state loaded")
-	// A strict server without an in-sync set must not advance its offset.
+	// A strict server without an in-sync set must not advance its replication offset, so it refuses the upload.
 	other.Do("CONFIG", "SET", "min-sync-replicas", 1)
 	c.Do("LOADRDB", "COMMIT")
 	answers(c, "takes no writes", "LOADRDB", "STATUS")
@@ -96,8 +96,8 @@ func testUploads(t *testing.T, firstStep string) {
 	answers(other, "of the file", "GETDEL", "k")
 }
 
-// TestStagedLoadOutlastsItsClient also checks that the loaded keys abort another client's WATCH and wake a blocked
-// client.
+// TestStagedLoadOutlastsItsClient checks that a committed LOADRDB finishes although its client disconnects. The loaded
+// keys must also abort another client's WATCH and wake a blocked client.
 func TestStagedLoadOutlastsItsClient(t *testing.T) {
 	t.Parallel()
 	s := testenv.Start(t, "--enable-debug-command", "yes")

@@ -211,8 +211,9 @@ func TestUnblockedFromAnotherLoop(t *testing.T) {
 	}
 }
 
-// TestWaitsEndInTime blocks a client of each loop for a few milliseconds, three times in a row. If only the periodic
-// tick ended such waits, all three could never fit between two ticks. A busy machine only delays the attempt that fits.
+// TestWaitsEndInTime blocks a client of each event loop for a few milliseconds, three times in a row. If only the
+// periodic tick ended such waits, the three together would always take longer than a tick. The test retries until they
+// take less, so a busy machine only delays it.
 func TestWaitsEndInTime(t *testing.T) {
 	const waits, wait, tick = 3, 5 * time.Millisecond, 100 * time.Millisecond
 	for _, c := range clients(t, startLoops(t), 3) {

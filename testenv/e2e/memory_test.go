@@ -111,7 +111,7 @@ func (w workload) all(n int, command func(i int) []any) {
 
 const passKeys = 300_000
 
-// fill runs a command on each key in order; pass does so in random order.
+// fill runs a command on each key, in key order. For a random order, see [workload.pass].
 func (w workload) fill(command string, args ...any) {
 	w.all(passKeys, func(i int) []any { return append([]any{command, "key:" + strconv.Itoa(i)}, args...) })
 }
@@ -156,8 +156,8 @@ func subscribe(w workload, channel string) {
 	must(w.t, err)
 }
 
-// slowSubscribers has subscribers that read nothing, while large replies to another client leave large buffers to
-// reuse.
+// slowSubscribers publishes to subscribers that read nothing. Meanwhile large replies to another client free large
+// buffers, which the server may reuse for the queued messages.
 func slowSubscribers(w workload) {
 	w.list(60)
 	w.ok("CONFIG", "SET", "client-output-buffer-limit", "pubsub 0 0 0")

@@ -294,7 +294,8 @@ func TestKeysStayUntilTheTargetsReplicaHasThem(t *testing.T) {
 	kept(t, target.Do(t, "GET", "{06S}key"), "new")
 }
 
-// TestMigrateGoesOnOnceTheTargetsReplicaHasFailed sends a key before the cluster has noticed the replica's death.
+// TestMigrateGoesOnOnceTheTargetsReplicaHasFailed migrates a key just after the target's replica has died. MIGRATE
+// waits for that replica, and must succeed once the cluster notices its death.
 func TestMigrateGoesOnOnceTheTargetsReplicaHasFailed(t *testing.T) {
 	if testing.Short() {
 		t.Skip("waits for the node timeout")

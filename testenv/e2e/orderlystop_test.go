@@ -18,8 +18,9 @@ func (n *strictNode) restartInOrder(meanwhile func()) {
 	n.admin = n.Client(n.t)
 }
 
-// TestStrictDataIDOutlivesAnOrderlyStop runs without appendfsync always, so only the marker file of a clean shutdown
-// can preserve the data id.
+// TestStrictDataIDOutlivesAnOrderlyStop checks that a server keeps its data id (which proves that it has lost no data)
+// across a restart. It runs without appendfsync always, so only the marker file of a clean shutdown can preserve the
+// id.
 func TestStrictDataIDOutlivesAnOrderlyStop(t *testing.T) {
 	t.Parallel()
 	for name, args := range map[string][]string{"log": {"--appendonly", "yes"}, "dump": {"--save", "3600 1"}} {
@@ -53,8 +54,9 @@ func TestStrictDataIDOutlivesAnOrderlyStop(t *testing.T) {
 	}
 }
 
-// TestStrictMarkedDataIDEndsWithTheNextSet checks that a data id preserved across a clean shutdown changes with the
-// next in-sync set, so that a copy of the stopped server's folder cannot pass for a member.
+// TestStrictMarkedDataIDEndsWithTheNextSet checks that a data id (which proves that a server has lost no data) survives
+// a clean shutdown only until the next in-sync set. Otherwise a copy of the stopped server's folder could pass for a
+// member of that set.
 func TestStrictMarkedDataIDEndsWithTheNextSet(t *testing.T) {
 	a, b, c := strictTrio(t, "--appendonly", "yes")
 	b.restartInOrder(func() {})

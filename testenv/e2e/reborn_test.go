@@ -15,8 +15,8 @@ import (
 // refusal is the log message of a replica that refuses a full sync in order to keep its data.
 const refusal = "came back without its data, with an unrelated history"
 
-// refuses waits until the replica has refused a full sync, and checks that it has its data and says why its link is
-// down.
+// refuses waits until the replica has refused a full sync. The replica must still have key with value, and must have
+// logged why its link is down.
 func (f follower) refuses(t *testing.T, key, value string) {
 	t.Helper()
 	testenv.Eventually(t, deadline, "the replica refuses the copy", func() bool {
@@ -132,7 +132,8 @@ func TestRebornPrimaryOutwaited(t *testing.T) {
 	}
 }
 
-// TestRebornPrimaryFromSeed brings a primary back with a file that was saved before its first replica came.
+// TestRebornPrimaryFromSeed restarts a primary from a dump that it saved before it had any replica. The replica must
+// refuse the full sync and keep its newer data.
 func TestRebornPrimaryFromSeed(t *testing.T) {
 	t.Parallel()
 	options := append([]string{"--dir", t.TempDir(), "--save", ""}, replicationOptions...)
@@ -157,9 +158,8 @@ func TestRebornPrimaryFromSeed(t *testing.T) {
 	testenv.InSync(t, "restored on purpose", reborn.Client(t), f.client)
 }
 
-// TestRebornPrimaryAndReplica restarts a replica while its primary comes back empty. The replica must keep that
-// primary's data, from either kind of file, but accept a full sync from a different primary that its configuration
-// names.
+// TestRebornPrimaryAndReplica restarts a replica while its primary comes back empty. The replica must keep the data
+// that it loads, from an AOF or a dump, but accept a full sync from a different primary that its configuration names.
 func TestRebornPrimaryAndReplica(t *testing.T) {
 	t.Parallel()
 	for _, appendonly := range []string{"yes", "no"} {

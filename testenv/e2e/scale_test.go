@@ -20,7 +20,8 @@ const scale = 100_000
 // linearMax bounds a server's CPU time, which a busy machine does not stretch.
 const linearMax = 20 * time.Second
 
-// startLinear returns a client of a server that must stay within linearMax.
+// startLinear starts a server and returns a client of it. The test fails if the server uses more CPU time than
+// linearMax.
 func startLinear(t *testing.T) *testenv.Client {
 	t.Helper()
 	s := testenv.Start(t)
@@ -58,7 +59,8 @@ func forEach(t *testing.T, c *testenv.Client, rng *rand.Rand, command, want stri
 	}
 }
 
-// TestEmptiedInAnyOrder: big values lose no element while their upper levels are split and joined.
+// TestEmptiedInAnyOrder fills and empties big values in random order. No element may be lost while the upper levels of
+// their internal structures split and merge.
 func TestEmptiedInAnyOrder(t *testing.T) {
 	c, rng := startLinear(t), rand.New(rand.NewPCG(1, 0))
 	for _, commands := range [][]string{

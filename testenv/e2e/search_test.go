@@ -234,8 +234,8 @@ func TestSearchDefinitionsConverge(t *testing.T) {
 	}
 }
 
-// TestSearchChangesOnlyPermittedIndexes: a user cannot drop or replace an index over other keys by its name, not even
-// through a shard that has never heard of it.
+// TestSearchChangesOnlyPermittedIndexes checks that a user cannot drop or replace an index over keys that its ACL
+// forbids, not even by naming the index to a shard that has never heard of it.
 func TestSearchChangesOnlyPermittedIndexes(t *testing.T) {
 	t.Parallel()
 	c := searchCluster{testenv.StartCluster(t, 2, []testenv.Program{testenv.Ours, testenv.Ours}, searchOptions...), t}
@@ -299,7 +299,7 @@ func TestSearchInSecuredCluster(t *testing.T) {
 	want(asker, "NOAUTH", "FT.CREATE idx SCHEMA n NUMERIC")
 	want(asker, found, "CONFIG SET requirepass secret", "FT.CREATE idx SCHEMA n NUMERIC", query)
 
-	// Changing requirepass keeps background connections between the shards from logging in again meanwhile.
+	// Change requirepass too, so that the shards' background connections cannot log in again with the old password.
 	want(asked, "OK", "ACL SETUSER shards on >other +@search +select ~*", "CONFIG SET requirepass changed")
 	asked.Do("CLIENT", "KILL", "USER", "default")
 	want(asker, "WRONGPASS", "CONFIG SET primaryuser shards primaryauth wrong", query)

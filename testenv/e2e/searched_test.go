@@ -12,8 +12,8 @@ import (
 	"valkey/testenv"
 )
 
-// TestSearchedWords checks that a script that greps a reply finds only what Valkey would show. Sentinels of earlier
-// releases still get role_epoch.
+// TestSearchedWords checks that a script that greps INFO or CLIENT LIST for a word such as "role" matches only the
+// fields that Valkey has. Sentinels still get the field role_epoch, which those of earlier releases need.
 func TestSearchedWords(t *testing.T) {
 	t.Parallel()
 	c, err := testenv.Dial(testenv.Start(t, "--cluster-enabled", "yes").Addr)

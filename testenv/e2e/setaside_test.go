@@ -16,7 +16,7 @@ import (
 
 var atOnce = []string{"--repl-diskless-sync-delay", "0"}
 
-// keptFiles lists the files that match name in all items that s has set aside for reason.
+// keptFiles lists the files that match name among the data that s has set aside for the given reason.
 func keptFiles(s *testenv.Server, reason, name string) []string {
 	names, _ := filepath.Glob(filepath.Join(s.Dir, "set-aside", "*-"+reason+"*", name))
 	return names

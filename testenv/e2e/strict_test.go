@@ -307,7 +307,8 @@ func TestStrictMemberThatMissesACommand(t *testing.T) {
 	a, b, _ := strictTrio(t)
 	before, c := b.ask(), a.Client(t)
 	begins(t, c.Do("EVAL", "redis.set_repl(redis.REPL_NONE) return redis.call('SET', 'scratch', 'v')", "0"), "OK")
-	if reply := fmt.Sprint(c.Do("RENAME", "scratch", "k")); reply != "OK" { // the sync has outlasted the lease
+	// The reply is an error if the replicas' full sync outlasts the primary's lease.
+	if reply := fmt.Sprint(c.Do("RENAME", "scratch", "k")); reply != "OK" {
 		begins(t, reply, "UNCOMMITTED")
 		a.awaitLease()
 	}
@@ -317,7 +318,8 @@ func TestStrictMemberThatMissesACommand(t *testing.T) {
 	}
 }
 
-// TestStrictPositionOutlivesAZeroTail: a power cut has left zeros in place of the last write, which was never synced.
+// TestStrictPositionOutlivesAZeroTail checks that a server keeps its replication position when a power cut has left
+// zeros at the end of its AOF, in place of a write that was never fsynced.
 func TestStrictPositionOutlivesAZeroTail(t *testing.T) {
 	a, b, _ := strictTrio(t, "--appendonly", "yes", "--appendfsync", "always")
 	begins(t, a.Client(t).Do("SET", "k", "v"), "OK")
@@ -343,8 +345,8 @@ func TestStrictPositionOutlivesAZeroTail(t *testing.T) {
 	begins(t, testenv.Info(t, b.admin, "db0"), "keys=1,")
 }
 
-// TestStrictNewerSetReplacesLongerData checks that a replica refuses a full sync from a primary that comes back empty,
-// until that primary leads a newer in-sync set, or its first.
+// TestStrictNewerSetReplacesLongerData checks that a replica refuses a full sync from a primary that has restarted
+// empty. It accepts the sync once that primary leads a newer in-sync set, or its first one if strict mode was off.
 func TestStrictNewerSetReplacesLongerData(t *testing.T) {
 	t.Parallel()
 	for mode, refusal := range map[string]string{"1": "Strict mode refuses a full sync", "0": "Ours is kept for"} {
@@ -451,7 +453,8 @@ func TestStrictRecordIsWrittenBeforeItIsSent(t *testing.T) {
 	}
 }
 
-// TestStrictWriteIsInEveryLogBeforeItsReply slows down the primary's disk and a replica's disk in turn.
+// TestStrictWriteIsInEveryLogBeforeItsReply slows down the primary's disk and a replica's disk in turn. The slow
+// server's AOF must have each write before the client gets the reply.
 func TestStrictWriteIsInEveryLogBeforeItsReply(t *testing.T) {
 	a, b, _ := strictTrio(t, "--appendonly", "yes", "--appendfsync", "always", "--enable-debug-command", "yes")
 	c := a.Client(t)

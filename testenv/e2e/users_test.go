@@ -165,7 +165,8 @@ func TestEditedPasswordTakesEffect(t *testing.T) {
 	}
 }
 
-// TestRewrittenPasswordOverridesOthers: neither an included user nor the command line brings the old password back.
+// TestRewrittenPasswordOverridesOthers checks that after CONFIG REWRITE, neither a user line in an included file nor
+// the command line brings the old password back.
 func TestRewrittenPasswordOverridesOthers(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
