@@ -121,8 +121,9 @@ func (a *Application) runQueue(ctx context.Context, flow *Flow, key string) {
 	})
 }
 
-// runCounter increments a counter, and records each number as received as many times as its increment took effect. Each
-// increment that has failed since the last reply may have taken effect, and so excuses one extra step of the counter.
+// runCounter increments a counter for each number, and reports the number to flow once for each time that the increment
+// took effect. Each increment that has failed since the last reply may have taken effect, and so excuses one extra step
+// of the counter.
 func (a *Application) runCounter(ctx context.Context, flow *Flow, key string) {
 	var last, failed int64
 	a.produce(ctx, flow, func(n int) error {

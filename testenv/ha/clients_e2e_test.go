@@ -101,7 +101,8 @@ func fail(t *testing.T, f *ha.Fleet, old *ha.Node, round string) (at time.Time, 
 	return at, victims
 }
 
-// judge checks that a library's writes were preserved as far as the round promises.
+// judge checks a library's acknowledged writes after a failure. An operator's failover must lose none; for a crash,
+// losses are only logged.
 func judge(t *testing.T, f *ha.Fleet, primary *ha.Node, c library, w *ha.Writer, at time.Time, round string) {
 	t.Helper()
 	lost, err := w.Lost(primary)

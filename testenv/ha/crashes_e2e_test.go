@@ -113,7 +113,8 @@ func (f *machineFleet) hostOf(n *ha.Node) *lab.Host {
 type crashKind struct {
 	name   string
 	strike func(f *machineFleet, primary *ha.Node)
-	// brief ends the fault as soon as there is a successor, so that the old primary returns while sessions are moving.
+	// brief ends the fault as soon as there is a successor, so that the old primary returns while the front port is moving
+	// sessions to the new one.
 	brief bool
 	// second is optional, and strikes the successor as soon as there is one.
 	second func(f *machineFleet, primary *ha.Node)
@@ -186,7 +187,8 @@ func (f *machineFleet) repair(primary *ha.Node) {
 	}
 }
 
-// suffer inflicts a fault on a healthy fleet, and repairs it once clients of every habit have made progress again.
+// suffer inflicts a fault on a healthy fleet, and repairs it once clients of every request pattern (habit) have made
+// progress again.
 func (f *machineFleet) suffer(kind crashKind, primary *ha.Node) {
 	f.t.Helper()
 	f.jury.hurryUp()

@@ -110,7 +110,8 @@ func (w *crowd) pairs(sha string) [][2]step {
 	}}
 }
 
-// runPair starts the second half of each step before the first, so that it waits in the server meanwhile.
+// runPair repeats a pair of steps, one on each client, until the test ends. The second client's step starts earlier, so
+// that it waits in the server for the first client's.
 func (w *crowd) runPair(pair [2]step, first, second *testenv.Client, key string) {
 	var seen int64
 	for n := 1; !w.ending.Load(); n++ {
@@ -149,7 +150,8 @@ func TestCrowdOfSessions(t *testing.T) {
 			for len(pauses) < *crowdFailovers && !t.Failed() {
 				w.longest.Store(0)
 				w.f.failOver()
-				// Wait for all pairs, because the next failover would close a subscriber that is still moving.
+				// Wait for all pairs, because the next failover would close a subscriber whose session has not reached the new
+				// primary yet.
 				all := w.round.Add(1) * int64(*crowdSize/2)
 				testenv.Eventually(t, time.Minute, "every pair works", func() bool { return w.arrived.Load() == all || t.Failed() })
 				pauses = append(pauses, time.Duration(w.longest.Load()))

@@ -75,7 +75,8 @@ type Node struct {
 // Fleet is a primary, its replicas, and the sentinels that watch them.
 type Fleet struct {
 	Dir string
-	// Shard is the sentinels' name for the primary of an additional shard. It is empty in the first fleet.
+	// Shard is the primary name under which the sentinels monitor this fleet, if it is an additional shard of a strict
+	// cluster. It is empty for the first shard.
 	Shard     string `json:",omitempty"`
 	Options   Options
 	Servers   []*Node

@@ -119,8 +119,8 @@ func reborn(t *testing.T, f *ha.Fleet, saved bool) {
 	}
 }
 
-// TestPowerCut kills everything, and restarts all but the primary. The replicas have append-only files, which hold no
-// replication id.
+// TestPowerCut kills everything, and restarts all but the primary. A replica must take over, although the replicas'
+// append-only files hold no replication id.
 func TestPowerCut(t *testing.T) {
 	t.Parallel()
 	for _, program := range []testenv.Program{testenv.Ours, testenv.Valkey} {

@@ -69,7 +69,7 @@ func (f *Flow) Received(n int) {
 	f.received[n]++
 }
 
-// Failed records an error that the library has passed on to either side.
+// Failed records an error that the client library has returned to the producer or the consumer.
 func (f *Flow) Failed(message string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -63,8 +63,8 @@ func TestFleetGrowsToThreeShardsAndBack(t *testing.T) {
 	}
 }
 
-// TestKilledRebalanceIsRunAgain also kills the target's primary between the two runs. The second run waits for the
-// first run's task lease to expire.
+// TestKilledRebalanceIsRunAgain kills a rebalance task and the primary of its target shard, and runs the task again.
+// The second run has to wait until the first run's lease (its exclusive right to change the fleet) expires.
 func TestKilledRebalanceIsRunAgain(t *testing.T) {
 	t.Parallel()
 	const keys = 2000
@@ -277,7 +277,7 @@ func (c *counters) finishedRounds() int64 {
 // awaitRound waits until every counter has been incremented from now on.
 func (c *counters) awaitRound(t *testing.T) {
 	t.Helper()
-	next := c.finishedRounds() + 2 // One round is under way.
+	next := c.finishedRounds() + 2 // The round under way does not count.
 	testenv.Eventually(t, testenv.Patience, "a round of "+c.library, func() bool { return c.finishedRounds() >= next })
 }
 

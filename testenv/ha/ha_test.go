@@ -91,7 +91,8 @@ func TestGap(t *testing.T) {
 	}
 }
 
-// The kernel draws from some 7,000 ports, so this many fleets would share one if theirs were not reserved.
+// TestFleetsShareNoPort creates 30 fleets. The kernel picks free ports from only some 7,000, so two of the fleets would
+// get the same port if ports were not reserved.
 func TestFleetsShareNoPort(t *testing.T) {
 	bin, owners := programs(t), map[string]string{}
 	for range 30 {
@@ -110,7 +111,8 @@ func TestFleetsShareNoPort(t *testing.T) {
 	}
 }
 
-// Fixed ports may lie in the kernel's ephemeral range, and this many draws would hit one if they were not reserved.
+// TestChosenPortsAreReserved checks that fixed ports, which may lie in the kernel's ephemeral range, are never handed
+// out as free ports. It asks for so many that one would collide without the reservation.
 func TestChosenPortsAreReserved(t *testing.T) {
 	const first = 13001 // The sentinels get 33001 and above.
 	var chosen []int

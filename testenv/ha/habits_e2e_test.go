@@ -18,9 +18,9 @@ type habit struct {
 	name string
 	// paired gives the witness a second connection.
 	paired bool
-	// rare limits a jury to two witnesses with this habit, because each is costly or more would add nothing.
+	// rare limits a test to two clients with this request pattern, because each is costly or more would add nothing.
 	rare bool
-	// dormant says that the habit has a single step, which lasts until the jury is dismissed at the end of the test.
+	// dormant says that this request pattern has a single step, which lasts until the test stops its clients.
 	dormant bool
 	// begin is optional, and runs once before the first step.
 	begin func(w *witness)
@@ -28,7 +28,7 @@ type habit struct {
 	step func(w *witness, n int)
 }
 
-// timedHabit is the habit whose step times measure the pause that a fault causes.
+// timedHabit is the request pattern whose step times measure the pause that a fault causes.
 var timedHabit = &habit{name: "counter", step: increment}
 
 var habits = []*habit{
@@ -61,7 +61,7 @@ var habits = []*habit{
 
 func increment(w *witness, _ int) { w.first.send("INCR", w.key).expectCounts(w.next()) }
 
-// readAroundWrites has reads whose replies would differ if they ran again.
+// readAroundWrites mixes writes with reads whose replies would differ if the reads were executed again later.
 func readAroundWrites(w *witness, _ int) {
 	var counts []int
 	for range 8 {
@@ -149,8 +149,8 @@ func judgeIncrements(w *witness, results any, increments int) {
 	}
 }
 
-// watchAlone retries a WATCH transaction on a key that no other client changes, until EXEC succeeds. A move of the
-// session may abort the transaction, which must then have had no effect.
+// watchAlone retries a WATCH transaction on a key that no other client changes, until EXEC succeeds. Moving the session
+// to a new primary may abort the transaction, which must then have had no effect.
 func watchAlone(w *witness, _ int) {
 	for w.sound() {
 		w.first.queue("WATCH", w.key)
@@ -181,7 +181,7 @@ func evaluate(w *witness, _ int) {
 	w.first.send("EVAL", counterScript, 1, w.key).expectCounts(w.next())
 }
 
-// loadScript loads a script that no other witness brings to a server.
+// loadScript loads a script that is unique to this client, so that no other client can put it into a server's cache.
 func loadScript(w *witness) {
 	w.note = fmt.Sprint(w.first.send("SCRIPT", "LOAD", counterScript+" -- "+w.key).read())
 }
@@ -242,8 +242,8 @@ func storeLargeValue(w *witness) {
 	w.first.send("SET", w.other("large"), w.note).expect("OK")
 }
 
-// readMuchSlowly reads slowly, so that large replies are half delivered, before and after a write that changes their
-// value.
+// readMuchSlowly pipelines a GET of a large value, a write to that value, and another GET. It reads slowly, so that a
+// fault finds the large replies half delivered.
 func readMuchSlowly(w *witness, n int) {
 	large, before, stamp := w.other("large"), w.note, fmt.Sprintf("%09d", n)
 	at := n * len(stamp) % (largeBytes - len(stamp))
@@ -326,7 +326,8 @@ func readAsGroup(w *witness, n int) {
 
 func noteReaderID(w *witness) { w.note = fmt.Sprint(w.first.send("CLIENT", "ID").read()) }
 
-// readNewEntries requires that $ keeps the meaning that it had when the reader was seen to wait.
+// readNewEntries blocks in XREAD with the id $, and must get the first entry that is added after it has blocked. So $
+// must not be evaluated again after a failover.
 func readNewEntries(w *witness, _ int) {
 	stream := w.other("stream")
 	w.first.send("XREAD", "BLOCK", 0, "STREAMS", stream, "$")
@@ -343,7 +344,7 @@ func readNewEntries(w *witness, _ int) {
 		return strings.Contains(row, " flags=b") || !w.sound()
 	}))
 	w.rest()
-	for w.sound() { // Further entries wake a reader that has missed the first.
+	for w.sound() { // Keep adding entries, to wake a reader that has missed the first one.
 		count := w.next()
 		w.second.queue("INCR", w.key)
 		w.second.send(addEntry(w, count)...).expectCounts(count)
@@ -412,7 +413,8 @@ func subscribe(w *witness) {
 	w.second.send("SUBSCRIBE", w.key).expect([]any{"subscribe", w.key, 1})
 }
 
-// publish sends one message alone, and one pipelined after a write. PUBLISH need not count a subscriber that is moving.
+// publish sends one message alone, and one pipelined after a write. It ignores PUBLISH's replies, which need not count
+// a subscriber whose session is moving to a new primary.
 func publish(w *witness, n int) {
 	w.first.send("PUBLISH", w.key, 2*n-1).read()
 	w.first.queue("INCR", w.key)
@@ -447,10 +449,11 @@ func writeAtTheEnd(w *witness, n int) {
 	w.first.expectCounts(count)
 }
 
-// awaitLastItem pushes an item when the jury is dismissed, and reads it. It notices a closed connection at once.
+// awaitLastItem waits for the reply to a blocked pop, and pushes the item for it only when the test stops its clients.
+// It notices a closed connection at once.
 func awaitLastItem(w *witness, n int) {
 	arrived := make(chan struct{})
-	// This goroutine ends with the reply or the connection.
+	// This goroutine ends when the reply arrives or the connection closes.
 	go func() {
 		defer close(arrived)
 		w.judgeItem(part(w.first.readWithin(longestRun), 1), 2*n-1)

@@ -18,15 +18,15 @@ import (
 )
 
 const (
-	// pacePerConnection times the number of connections is a witness's pause between steps, so that a jury's load does not
-	// depend on its size.
+	// pacePerConnection, multiplied by the number of connections, gives each test client's pause between steps. The total
+	// load therefore does not depend on the number of clients.
 	pacePerConnection = 750 * time.Microsecond
-	// eagerPace is the pause between steps for the first witness of each habit.
+	// eagerPace is the pause between steps for the first test client of each request pattern (habit).
 	eagerPace = 25 * time.Millisecond
 	// dawdleTime is how long a slow reader leaves a reply unread.
 	dawdleTime = 30 * time.Millisecond
-	// findingsShown is how many findings a test prints for each habit and verdict. Findings after two faults are limited
-	// per fault instead.
+	// findingsShown is how many violations a test prints for each request pattern and kind of violation. Those found after
+	// a double fault are limited per fault instead.
 	findingsShown = 2
 )
 
@@ -38,7 +38,7 @@ type jury struct {
 	seats     []*seat
 	running   sync.WaitGroup
 	dismissed chan struct{}
-	// hurry points to a channel that is closed while witnesses must not pause between steps.
+	// hurry points to a channel that is closed while the test clients must not pause between steps.
 	hurry atomic.Pointer[chan struct{}]
 
 	mu sync.Mutex
@@ -47,22 +47,24 @@ type jury struct {
 	// firstOver is when the first of two faults ended, so steps that began earlier met both. It is zero unless the second
 	// fault has struck.
 	firstOver time.Time
-	// longest is the longest step of timedHabit since the latest fault.
+	// longest is the longest time that a step of timedHabit has taken since the latest fault.
 	longest time.Duration
 	counts  map[verdict]int
 	shown   map[string]int
 	retired []*witness
 }
 
-// seat is a slot for one witness. When a witness ends with a finding, a new witness with new keys takes its seat.
+// seat is a slot for one test client (witness). When a client ends because it has found a violation, a new one with new
+// keys takes its seat.
 type seat struct {
 	habit *habit
-	// eager marks the first seat of a habit, whose witness runs at eagerPace.
+	// eager marks the first client slot of each request pattern. Its client runs at eagerPace.
 	eager bool
 	steps atomic.Int64
 }
 
-// convene starts witnesses of all habits, with about the given number of connections in total.
+// convene starts checking clients (witnesses) for every request pattern (habit), with about the given number of
+// connections in total.
 func convene(t *testing.T, f *ha.Fleet, connections int) *jury {
 	j := &jury{
 		t: t, ctx: context.WithoutCancel(t.Context()), fleet: f, dismissed: make(chan struct{}),
@@ -98,7 +100,8 @@ func (j *jury) inSession() bool {
 	}
 }
 
-// fill runs one witness after another in a seat, until the jury is dismissed.
+// fill keeps a test client (a witness) running in s until the test stops its clients. A client that ends is replaced by
+// a new one.
 func (j *jury) fill(s *seat, name string, pace time.Duration) {
 	for generation := 1; j.inSession(); generation++ {
 		w := &witness{jury: j, habit: s.habit, key: fmt.Sprint(name, ".", generation), pace: pace}
@@ -108,7 +111,7 @@ func (j *jury) fill(s *seat, name string, pace time.Duration) {
 	}
 }
 
-// testify takes steps until the first finding, or until the jury is dismissed.
+// testify repeats the client's request pattern until the client finds a violation, or the test stops all clients.
 func (w *witness) testify(s *seat) {
 	w.stepBegan = time.Now()
 	w.first = w.connect()
@@ -135,7 +138,7 @@ func (w *witness) testify(s *seat) {
 	w.second.close()
 }
 
-// rest pauses, unless a fault is about to strike.
+// rest pauses between two steps of a test client, unless a fault is about to strike.
 func (w *witness) rest() {
 	select {
 	case <-*w.hurry.Load():
@@ -147,7 +150,7 @@ func (w *witness) rest() {
 // dawdle pauses even when a fault is about to strike.
 func (w *witness) dawdle() { <-time.After(dawdleTime) }
 
-// hurryUp ends the witnesses' pauses, so that a fault catches many requests in flight.
+// hurryUp ends the test clients' pauses, so that a fault catches many requests in flight.
 func (j *jury) hurryUp() { close(*j.hurry.Load()) }
 
 func (j *jury) calmDown() { j.hurry.Store(new(make(chan struct{}))) }
@@ -158,7 +161,8 @@ func (j *jury) notePause(took time.Duration) {
 	j.longest = max(j.longest, took)
 }
 
-// announce names the next fault, and returns the longest pause since the previous fault.
+// announce sets the name of the fault that later findings are blamed on. It returns the longest pause that the timed
+// clients have seen since the previous fault.
 func (j *jury) announce(fault string) (pause time.Duration) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -167,14 +171,14 @@ func (j *jury) announce(fault string) (pause time.Duration) {
 	return pause
 }
 
-// announceSecond says that another fault follows the first, which was over at the given time.
+// announceSecond records that a second fault follows the first, which ended at firstOver.
 func (j *jury) announceSecond(firstOver time.Time) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.firstOver = firstOver
 }
 
-// retire keeps a witness for the audit, and records its finding.
+// retire keeps a finished test client for the final check of the data, and records the violation that it found, if any.
 func (j *jury) retire(w *witness) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -208,15 +212,16 @@ func (j *jury) record(h *habit, found *finding) {
 	}
 }
 
-// awaitSteps waits until every eager seat has completed another step. A witness that hangs in another seat is caught by
-// its reply timeout before the test ends.
+// awaitSteps waits until the first client of each request pattern (the eager one) has completed another step. Any other
+// client that hangs is caught by its reply timeout before the test ends.
 func (j *jury) awaitSteps() {
 	j.t.Helper()
 	before := map[*seat]int64{}
 	for _, s := range j.seats {
 		before[s] = s.steps.Load()
 	}
-	// Wait longer than a witness's reply timeout, so that its finding, which names what hangs, comes first.
+	// Wait longer than a test client's reply timeout, so that the client's own report, which names what hangs, comes
+	// first.
 	err := testenv.Poll(j.ctx, 2*testenv.Patience, func() error {
 		for _, s := range j.seats {
 			if s.eager && !s.habit.dormant && s.steps.Load() == before[s] {
@@ -230,7 +235,7 @@ func (j *jury) awaitSteps() {
 	}
 }
 
-// dismiss tells every witness to stop after its current step, and waits for all of them.
+// dismiss tells every test client to stop after its current step, and waits for all of them.
 func (j *jury) dismiss() {
 	if j.inSession() {
 		close(j.dismissed)
@@ -238,7 +243,8 @@ func (j *jury) dismiss() {
 	j.running.Wait()
 }
 
-// audit compares each witness's counter on the primary with the replies that it got. The jury must have been dismissed.
+// audit compares each test client's counter on the primary with the replies that the client got. All clients must have
+// been stopped.
 func (j *jury) audit(primary *ha.Node) {
 	j.t.Helper()
 	j.announce("the final data")
@@ -261,7 +267,7 @@ func (j *jury) audit(primary *ha.Node) {
 	}
 }
 
-// summary counts the steps and every verdict.
+// summary returns a text that counts the clients' steps, and their findings of each kind.
 func (j *jury) summary() string {
 	var steps int64
 	for _, s := range j.seats {

@@ -34,7 +34,7 @@ type library struct {
 	append func(key, value string) error
 	// length returns the length of key's value, as read from a replica.
 	length func(key string) (int64, error)
-	// anywhere says that length may also ask the primary.
+	// anywhere says that the function length may read from the primary as well as from a replica.
 	anywhere bool
 	// lonely says that the library listens to only one sentinel. If that sentinel dies together with the primary, the
 	// library may take up to a minute to ask another.
@@ -53,8 +53,8 @@ func url(f *ha.Fleet) string {
 		user, password, ha.Name, addrs[0], addrs[1], addrs[2])
 }
 
-// goRedis returns go-redis' failover client, paired with a second client that reads from replicas, and its cluster
-// client in both of its modes of reading from replicas.
+// goRedis returns three go-redis setups: the failover client, paired with a second client that reads from replicas, and
+// the cluster client in each of its two modes of reading from replicas.
 func goRedis(t *testing.T, f *ha.Fleet) []library {
 	t.Helper()
 	logging.Disable() // Otherwise go-redis logs every failed dial.

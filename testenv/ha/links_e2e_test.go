@@ -81,7 +81,8 @@ func TestSessionsOfALinkAreClientsOfTheirOwn(t *testing.T) {
 	testenv.Eventually(t, testenv.Patience, "the command is dropped", func() bool { return !isPaused() })
 	operator.play("CLIENT UNPAUSE => OK", "EXISTS abandoned => 0")
 
-	// A replication stream has no frames, and the server sends it by a different path than replies.
+	// PSYNC must work through the front port too. A replication stream is not made of RESP replies, and the server sends
+	// it by a different path.
 	replica := f.connect("SET before snapshot => OK", "PSYNC ? -1").Conn()
 	awaitBytes(t, replica, "snapshot")
 	operator.play("SET after streamed => OK")

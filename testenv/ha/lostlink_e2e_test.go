@@ -69,8 +69,8 @@ func (l handLink) read(n uint32) []byte {
 	return b
 }
 
-// anchoredLink begins a session and waits for its first anchor. It returns the recovery request that a front port would
-// send for that anchor.
+// anchoredLink begins a session and waits for its first anchor (a checkpoint from which it can resume after a crash).
+// It returns the recovery request that a front port would send for that anchor.
 func anchoredLink(t *testing.T, primary *ha.Node) (handLink, *keep.Recovery) {
 	t.Helper()
 	l := openHandLink(t, primary, keep.Terms{WaitMs: testenv.Patience.Milliseconds()}.Greeting(keep.New))
@@ -100,7 +100,7 @@ func TestSessionDoesNotContinueWithoutAReplyThatWasCut(t *testing.T) {
 	says(t, primary, "OK", "SET", "long", strings.Repeat("v", 10_000))
 	l, q := anchoredLink(t, primary)
 	l.send(mux.KindData, []byte("MULTI\r\nINCR n\r\n"+strings.Repeat("GET long\r\n", 20)+"EXEC\r\n"))
-	for l.next() != nil { // The front port never learns that the server has closed the session.
+	for l.next() != nil { // Discard all output, so that the simulated front port never learns that the session was closed.
 		continue
 	}
 	if answer := askAbout(t, primary, q); answer != "-"+keep.ErrUnproven.Error() {

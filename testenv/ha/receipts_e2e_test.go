@@ -48,8 +48,8 @@ func startCovered(t *testing.T, lines string) (f keptFleet, primary *ha.Node) {
 	return f, f.Settle(t)
 }
 
-// uncommitted scripts a session whose requests the primary runs but cannot answer before it dies. before and after are
-// played before and after the crash.
+// uncommitted is the script of a session whose requests the primary runs but cannot answer before it dies. The fields
+// before and after hold the exchanges that precede and follow the crash.
 type uncommitted struct{ before, requests, after string }
 
 var uncommittedStories = []uncommitted{
@@ -94,7 +94,7 @@ func TestReceiptsAnswerForACrashedPrimary(t *testing.T) {
 		// Paused replicas still renew the lease, but acknowledge no writes.
 		f.tellReplicas(primary, "CLIENT", "PAUSE", 60_000, "WRITE")
 		talk{testenv.Connect(t, primary.Addr), t}.play("XADD stream 5-5 f v")
-		// One held client is this XADD, and the other is the stream's reader.
+		// Two clients have a reply held back until it is committed: this XADD, and the stream's reader.
 		says(t, primary, "sync_held_clients:2\r", "INFO", "replication")
 		for i, s := range uncommittedStories {
 			if s.requests != "" {
@@ -228,7 +228,8 @@ func TestClientThatSendsEverythingFirstOutlastsACrash(t *testing.T) {
 	const half = 2000
 	value, padding := strings.Repeat("v", 8<<10), strings.Repeat("p", 8<<10)
 	c := f.connect("SET v " + value + " => OK")
-	c.play("SETRANGE big 5000000 end => 5000003", "GETDEL big => end") // This receipt travels in pieces.
+	// The stored reply is so large that it is replicated in pieces.
+	c.play("SETRANGE big 5000000 end => 5000003", "GETDEL big => end")
 	requests := []byte(strings.Repeat("GET v\r\nINCR n\r\nEXISTS "+padding+"\r\n", half))
 	_ = c.Send(requests) // The replies show a failure.
 	says(t, primary, fmt.Sprint(half), "GET", "n")

@@ -194,7 +194,8 @@ func TestReloadClosesNothingInUse(t *testing.T) {
 	}
 }
 
-// The subtests share a fleet, and change nothing in it.
+// TestFrontPortEnds covers the ways in which a front port's processes end: reloads, signals and kills. The subtests
+// share a fleet, and change nothing in it.
 func TestFrontPortEnds(t *testing.T) {
 	t.Parallel()
 	f := ha.Start(t, ha.Options{})

@@ -85,7 +85,8 @@ func (c talk) play(script ...string) {
 	}
 }
 
-// scanHalf reads one page of a scan. The returned function reads the rest, and counts the distinct elements of all.
+// scanHalf reads one page of a scan. The returned function reads the rest, and counts the distinct elements of all
+// pages.
 func (c talk) scanHalf(command ...any) (finish func() int) {
 	seen := map[string]bool{}
 	scan := func(cursor string) string {
@@ -125,7 +126,7 @@ func (f keptFleet) tell(stories []story, blocked int, event func()) {
 	}
 }
 
-// idleStories are the sessions that continue after any kind of failover.
+// idleStories are the scripts of sessions that must continue after any kind of failover.
 var idleStories = []story{
 	{
 		lines("HELLO 3 AUTH app secret SETNAME me => proto 3; SELECT 2 => OK; CLIENT NO-TOUCH ON => OK"),

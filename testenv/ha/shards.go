@@ -147,8 +147,8 @@ func (c *StrictCluster) Form(ctx context.Context) error {
 	return c.AwaitWhole(ctx)
 }
 
-// enlist gives a shard a slot map that owns the slots in share. It returns nil once all of the shard's members have
-// that map on disk.
+// enlist gives a shard a slot map in which it owns the slots in share. It returns nil once all of the shard's in-sync
+// servers have that map on disk.
 func (c *StrictCluster) enlist(f *Fleet, share slot.Range) error {
 	primary, info, err := f.leading()
 	if err != nil {

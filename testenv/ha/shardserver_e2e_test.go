@@ -44,8 +44,8 @@ func noError(t *testing.T, err error) {
 	}
 }
 
-// TestShardThatGoesBackServesNoSlotThatItHasGiven restores all of a shard's folders to before a move. The servers run
-// with appendfsync no, so the move has to request its own fsyncs.
+// TestShardThatGoesBackServesNoSlotThatItHasGiven restores all of a shard's folders to their state before a slot moved
+// away. The servers run with appendfsync no, so the move has to request its own fsyncs.
 func TestShardThatGoesBackServesNoSlotThatItHasGiven(t *testing.T) {
 	t.Parallel()
 	c := ha.StartStrictCluster(t, ha.Options{Lines: "appendfsync no\n"}, 2)

@@ -69,7 +69,7 @@ func (f twoSites) awaitPrimary(primary *ha.Node) {
 	}
 }
 
-// move hands the primary over under a writer, which must lose nothing.
+// move hands the primary role to the other site while a client writes. No write may be lost.
 func (f twoSites) move(from, to site) {
 	f.t.Helper()
 	target := to.servers[0]

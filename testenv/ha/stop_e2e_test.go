@@ -69,7 +69,8 @@ func TestIsolatedSentinelSendsClientsOn(t *testing.T) {
 	f := ha.Start(t, ha.Options{})
 	primary, lone := f.Settle(t), f.Sentinels[0]
 	says(t, lone, "OK", "SENTINEL", "CONFIG", "SET", "close-when-isolated", "yes")
-	if err := errors.Join(f.Kill(syscall.SIGTERM, lone), f.Start(lone)); err != nil { // The file keeps the setting.
+	// The config file must preserve the setting across this restart.
+	if err := errors.Join(f.Kill(syscall.SIGTERM, lone), f.Start(lone)); err != nil {
 		t.Fatal(err)
 	}
 	f.Crash(t, f.Sentinels[1:]...)

@@ -159,7 +159,7 @@ func (s *storm) rest(t *testing.T) {
 	}
 }
 
-// switched waits until all sentinels name the same new primary for every set that failed.
+// switched waits until, for every failed primary, all sentinels name the same new one.
 func (s *storm) switched(t *testing.T, at time.Time) {
 	t.Helper()
 	times := make([][]time.Duration, len(s.clients))
@@ -178,7 +178,8 @@ func (s *storm) switched(t *testing.T, at time.Time) {
 		}
 		return left == 0
 	})
-	// second counts the sets whose second-best replica won because the best answered too late, as on a busy machine.
+	// second counts the failovers that the second-best replica won because the best answered too late, as on a busy
+	// machine.
 	second := 0
 	for i, set := range s.sets[:stormFails] {
 		addr := named[0][i]
@@ -203,7 +204,7 @@ func (s *storm) switched(t *testing.T, at time.Time) {
 	}
 }
 
-// each returns the command SENTINEL <what> for each of the first sets primaries.
+// each returns the command SENTINEL <what> for each of the first primaries; sets is how many.
 func each(sets int, what string) (commands [][]any) {
 	for i := range sets {
 		commands = append(commands, []any{"SENTINEL", what, setName(i)})
@@ -211,7 +212,7 @@ func each(sets int, what string) (commands [][]any) {
 	return commands
 }
 
-// addresses returns the addresses that a sentinel names for the first sets primaries.
+// addresses returns the addresses that a sentinel names for the first primaries; sets is how many.
 func addresses(t *testing.T, c *testenv.Client, sets int) (addrs []string) {
 	t.Helper()
 	for _, reply := range c.Pipeline(each(sets, "GET-MASTER-ADDR-BY-NAME")...) {

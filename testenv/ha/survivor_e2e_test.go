@@ -31,7 +31,7 @@ func TestRunningOnOneServer(t *testing.T) {
 			f.must(f.send(steps[0], survivor))
 			f.await("the survivor is the primary", func() bool {
 				if f.named(sentinel) != survivor && strings.Contains(f.ask(sentinel, "SENTINEL", "MASTER", ha.Name), "s_down") {
-					_ = f.send(steps[1], sentinel) // It is refused until the sentinel has seen the first step.
+					_ = f.send(steps[1], sentinel) // Refused until the sentinel sees the effect of steps[0].
 				}
 				return f.named(sentinel) == survivor
 			})
@@ -46,7 +46,8 @@ func TestRunningOnOneServer(t *testing.T) {
 			f.must(f.Start(survivor))
 			f.awaitCopies("before", "alone")
 
-			// A replica that has just synced from the survivor may replace it, as the sentinels still find the survivor down.
+			// The sentinels still find the survivor down, so they may promote a replica that has just synced from it. Any server
+			// may end up as the primary.
 			f.must(f.send("CONFIG SET min-sync-replicas 1", survivor))
 			primary, _ := f.whole()
 			f.write(primary, "after")

@@ -436,8 +436,8 @@ func TestConfigSet(t *testing.T) {
 	op.lostNothing(w)
 }
 
-// TestRotatePassword restarts nodes between the task's two calls and after them. A client that logs in for each write
-// must succeed throughout.
+// TestRotatePassword restarts nodes between the two runs of the task that changes a password, and after them. A client
+// that logs in for each write must succeed throughout.
 func TestRotatePassword(t *testing.T) {
 	t.Parallel()
 	const old, next, nextOfSentinels = "old-secret", "new secret", "new-group-secret"
@@ -502,7 +502,8 @@ func TestRotatePassword(t *testing.T) {
 	}
 }
 
-// rotateUnder runs a task twice, killing the first run at its third step, while a client keeps writing with password.
+// rotateUnder runs the valkey-cli task in words twice, killing the first run at its third step. Meanwhile a client
+// keeps writing with password, and must see no error.
 func rotateUnder(op *operator, password string, words ...string) (printed string) {
 	client := &ha.Node{Addr: op.Settle(op.t).Addr, User: "default", Password: password}
 	w := ha.WriteWith(password[:3], func(key, value string) error {
@@ -516,8 +517,9 @@ func rotateUnder(op *operator, password string, words ...string) (printed string
 	return op.stoppedAt("[3/", syscall.SIGKILL, words...) + op.succeeds(words...)
 }
 
-// TestRolling restarts three machines, which are three addresses of the loopback network. The command hands each host
-// to the test through a pipe, and waits until the test has restarted that machine's processes.
+// TestRolling runs the rolling task on three machines, which are three addresses of the loopback network. The task's
+// --exec command hands each host to the test through a pipe, and waits until the test has restarted that machine's
+// processes.
 func TestRolling(t *testing.T) {
 	t.Parallel()
 	o := ha.Options{Strict: true, Lines: "appendonly yes\n"}

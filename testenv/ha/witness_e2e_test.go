@@ -13,7 +13,7 @@ import (
 	"valkey/testenv"
 )
 
-// verdict is the kind of anomaly that a witness has noticed.
+// verdict is the kind of anomaly that a checking client (a witness) has noticed.
 type verdict string
 
 const (
@@ -23,7 +23,7 @@ const (
 	errorReply   verdict = "errors"
 	closedEarly  verdict = "closed"
 	unanswered   verdict = "unanswered"
-	// The remaining verdicts are counted, and allowed.
+	// The remaining verdicts are counted, but do not fail the test.
 	closedSubscriber verdict = "closed subscribers"
 	closedAfterTwo   verdict = "closed with a request that met two faults"
 )
@@ -45,14 +45,14 @@ type witness struct {
 	key   string
 	// pace is the witness's mean pause between two steps.
 	pace time.Duration
-	// first and second are its connections. Only some habits have a second.
+	// first and second are the client's connections. Only some request patterns (habits) use a second.
 	first, second *line
 
 	// sent and answered count the increments of the counter at key that were sent, and that were answered.
 	sent, answered int
 	// stepBegan is when the current step began.
 	stepBegan time.Time
-	// note is state that the habit keeps from its begin function and between steps.
+	// note is free for the habit (the client's pattern of requests) to keep state in, from its begin function on.
 	note    string
 	finding atomic.Pointer[finding]
 }
@@ -108,7 +108,7 @@ type line struct {
 	// client is nil if the front port could not be reached.
 	client *testenv.Client
 	queued []byte
-	// closure is the verdict to record if the connection is closed.
+	// closure is the kind of anomaly to record if the connection is closed.
 	closure verdict
 }
 
@@ -172,7 +172,7 @@ func (l *line) expect(replies ...any) {
 	}
 }
 
-// expectCounts reads values of a counter.
+// expectCounts reads one reply for each of counts, and checks that it is that value of the counter.
 func (l *line) expectCounts(counts ...int) {
 	for _, want := range counts {
 		l.w.judgeCount("a reply's count", l.read(), want, want)
