@@ -46,7 +46,8 @@ func (r release) awaitProcess(p *pod, word string) {
 	})
 }
 
-// TestChartHoldsAnUpdateBackWhilePodsAreDown deletes the last pods while the first are down, as a StatefulSet does.
+// TestChartHoldsAnUpdateBackWhilePodsAreDown deletes the highest-numbered pods while lower-numbered ones are down, as a
+// StatefulSet does. Their preStop hooks must wait until the fleet is healthy.
 func TestChartHoldsAnUpdateBackWhilePodsAreDown(t *testing.T) {
 	all := buildChartTools(t).render(t, chartAuth)
 	r := installChart(t, all)
@@ -227,7 +228,7 @@ func upgradeChart(t *testing.T, commit, image string) {
 		t.Fatalf("the upgrade check refuses the former release:\n%s", log)
 	}
 	r.store(after)
-	r.replace(r.podsOf("server")[1], sentinel) // The former image runs the new scripts.
+	r.replace(r.podsOf("server")[1], sentinel) // The restarted pods run the new chart's scripts in the old image.
 	r.writer.check("restarts within the upgrade")
 	r.update(after, func(*pod) {})
 	r.settle("the upgrade")

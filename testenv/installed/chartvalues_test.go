@@ -81,7 +81,7 @@ func (r release) wantLogins(accepted map[string]bool) {
 	}
 }
 
-// TestChartFollowsDeclaredLogins changes the password by the values alone, together with the users.
+// TestChartFollowsDeclaredLogins changes the password and the ACL users at once, only by changing the chart's values.
 func TestChartFollowsDeclaredLogins(t *testing.T) {
 	for _, replicated := range []bool{false, true} {
 		t.Run(fmt.Sprint("replicateAcl=", replicated), func(t *testing.T) {

@@ -32,7 +32,7 @@ type cluster struct {
 	resolvConf string
 }
 
-// kube does with containers what Kubernetes does with the chart's manifests in one namespace.
+// kube simulates Kubernetes for one namespace: it runs the chart's manifests as plain containers.
 type kube struct {
 	*cluster
 	t         *testing.T
