@@ -31,7 +31,8 @@ var couples = []struct{ primary, replica testenv.Program }{
 	// 9.1, sends at least 11.
 }
 
-// TestReplication replicates within each couple: existing data, writes during the full sync, and writes after it.
+// TestReplication checks, for each pair of primary and replica programs, that the replica gets the existing data, the
+// writes during the full sync, and the writes after it.
 func TestReplication(t *testing.T) {
 	for i, pair := range couples {
 		for _, diskless := range []string{"yes", "no"} {
@@ -61,7 +62,8 @@ func TestReplication(t *testing.T) {
 	}
 }
 
-// TestPartialResync cuts each couple's link with CLIENT KILL during writes. A partial resync must suffice.
+// TestPartialResync breaks the replication link of each pair of programs with CLIENT KILL during writes. A partial
+// resync must suffice.
 func TestPartialResync(t *testing.T) {
 	for i, pair := range couples {
 		t.Run(fmt.Sprintf("%v to %v", pair.primary, pair.replica), func(t *testing.T) {

@@ -29,7 +29,7 @@ func TestSameRepliesAsRedis8(t *testing.T) {
 		made := calls.NewRedis8(seed).Only(ofRedis8...)
 		for done := 0; done < *differentialCalls/2; done += differentialBatch {
 			batch := slices.DeleteFunc(nextBatch(made), func(call []any) bool {
-				return has(call, "claim") || setsEntriesRead(call) // the clock decides what is claimed
+				return has(call, "claim") || setsEntriesRead(call) // What CLAIM returns depends on the clock.
 			})
 			got, want := ours.Pipeline(batch...), theirs.Pipeline(batch...)
 			for i, call := range batch {
@@ -49,8 +49,8 @@ func TestSameRepliesAsRedis8(t *testing.T) {
 // the value, and Valkey does not.
 func setsEntriesRead(call []any) bool { return has(call, "entriesread") }
 
-// writer sends random Redis 8 writes: generated calls, and forms that the generator cannot derive from the
-// declarations.
+// writer sends random Redis 8 writes: generated calls, and hand-written ones that the generator cannot derive from the
+// command declarations.
 type writer struct {
 	all, newer *calls.Generator
 	rand       *rand.Rand

@@ -23,8 +23,9 @@ type exchange struct {
 	from, to int
 }
 
-// sameReplies sends calls to both servers and compares the replies, and the encodings of their keys after each. A call
-// that may wait is sent in a transaction, RESTORE gets what the other server has dumped, and scans come last.
+// sameReplies sends calls to both servers. After each call it compares the replies, and the encodings of the call's
+// keys. A call that may block is sent in a transaction, RESTORE gets what the other server has dumped, and scans come
+// last.
 func sameReplies(t *testing.T, ours, theirs *testenv.Client, batch [][]any) {
 	t.Helper()
 	exchanges, sent, scans := arrange(batch)
@@ -87,7 +88,8 @@ func arrange(batch [][]any) (exchanges []exchange, sent, scans [][]any) {
 	return exchanges, sent, scans
 }
 
-// convertsInVain is true where Valkey may convert a listpack that it then does not change. This server does not.
+// convertsInVain reports whether Valkey may convert a listpack to another encoding for this call, although the call
+// does not change the value. This server keeps the listpack.
 func convertsInVain(call []any, reply any) bool {
 	_, failed := reply.(testenv.Error)
 	switch call[0] {

@@ -14,13 +14,14 @@ import (
 
 const (
 	tornCuts  = 12        // tornCuts is how many times each link is broken.
-	tornCopy  = 200_000   // tornCopy is the range of bytes of a full sync within which a link breaks.
+	tornCopy  = 200_000   // tornCopy is how many bytes into a full sync a link breaks, at most.
 	tornWrite = 30        // tornWrite is the number of writes between two checks of the link.
 	tornSeed  = 0xfa17_01 // tornSeed seeds the faults.
 )
 
-// TestTornLinks breaks each couple's link repeatedly during writes: in the handshake, in the snapshot and in the
-// stream. Under every repl-diskless-load setting, the replica must end with the primary's data and replication offset.
+// TestTornLinks breaks the replication link of each pair of programs repeatedly during writes: in the handshake, in the
+// snapshot and in the stream. Under every repl-diskless-load setting, the replica must end with the primary's data and
+// replication offset.
 func TestTornLinks(t *testing.T) {
 	run := 0
 	for _, c := range couples {
