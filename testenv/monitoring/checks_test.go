@@ -64,7 +64,8 @@ func TestServerChecks(t *testing.T) {
 	want(t, replica+"/primary", 200, "ok")
 }
 
-// TestChecksFollowRefusals goes through the states in which a running primary refuses clients or holds them back.
+// TestChecksFollowRefusals checks that the HTTP health checks fail in the states in which a running primary refuses
+// clients or holds them back.
 func TestChecksFollowRefusals(t *testing.T) {
 	t.Parallel()
 	s, address := startServer(t, "--busy-reply-threshold", "10", "--enable-protected-configs", "yes")

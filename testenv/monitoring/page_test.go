@@ -151,7 +151,8 @@ func pageOfFailover(b tab) {
 		b.Fatal(err)
 	}
 
-	// A hand-over waits for replicas that execute nothing, so there is time to see it.
+	// The replicas are paused below, so the coordinated failover has to wait for them, and the test has time to see it on
+	// the page.
 	primary := f.Settle(b.T)
 	b.shows("#heading, #timeline", "Healthy", "Quorum agrees")
 	b.look("recovered") // This screenshot is the source of docs/page.png.
