@@ -26,7 +26,7 @@ const (
 	cgoPackage = "server/modhost/"
 )
 
-// mutant is one entry of the list.
+// mutant is a deliberate bug that a test must catch: one entry of the .txt lists in this folder.
 type mutant struct {
 	what, file string
 	old, new   []string

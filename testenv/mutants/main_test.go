@@ -2,8 +2,9 @@ package main
 
 import "testing"
 
-// TestSeedFindsBrokenReplication runs the only mutant that is not left to `make mutants`. The simulation runs the data
-// server's real replication decisions to show that they keep replicas equal, so its seeds must catch a wrong one.
+// TestSeedFindsBrokenReplication runs one mutant (a deliberate bug); only `make mutants` runs the others. The
+// simulation runs the data server's real replication logic to show that it keeps replicas equal, so it must catch a bug
+// there.
 func TestSeedFindsBrokenReplication(t *testing.T) {
 	t.Chdir("../..")
 	if err := run("a promoted replica names its history"); err != nil {
