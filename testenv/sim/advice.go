@@ -57,8 +57,9 @@ const (
 	wayBackMax = 8 * adviceEvery
 )
 
-// leadBack checks way-back: the manual's steps must bring all servers of a mended fleet in sync. Every machine is
-// started, strict mode is switched on as durability.md says, and FORCE is used only when CKQUORUM suggests it.
+// leadBack runs the check way-back: once all faults are mended, the manual's steps must bring all servers in sync.
+// Every machine is started, strict mode is switched on as durability.md says, and FORCE is used only when CKQUORUM
+// suggests it.
 func (f *Fleet) leadBack() {
 	for limit := f.Now + wayBackMax; f.check.failed == "" && f.Now < limit; {
 		f.reattach()
@@ -109,8 +110,9 @@ func (f *Fleet) allInSync() bool {
 	return !slices.ContainsFunc(f.Servers, func(s *server) bool { return !s.up || set.Index(s.run()) < 0 })
 }
 
-// outageNoticed is how long, beyond down-after, CKQUORUM may stay OK while nothing is served. It covers the ten seconds
-// that a claim waits for absent servers, a failover and a full sync.
+// outageNoticed is how long, beyond down-after, CKQUORUM may stay OK while nothing is served. It allows for a failover,
+// a full sync, and the ten seconds that the sentinels wait for absent servers when they claim the right to issue
+// in-sync sets.
 const outageNoticed = 25 * time.Second
 
 // outages checks that no sentinel's CKQUORUM stays OK while an operated strict fleet acknowledges no writes.

@@ -19,7 +19,7 @@ type act struct {
 	party string
 	// by is the address of the sentinel that sent the order.
 	by string
-	// ours is the node of that sentinel, or nil if it is a stock sentinel.
+	// ours is the sentinel that sent the order, or nil if that was a stock sentinel.
 	ours  *node
 	epoch ledger.Epoch
 	began time.Duration
@@ -42,7 +42,7 @@ func (c *checker) acted(a act) {
 			return // a repeats an order that is already recorded.
 		}
 		if b.to == a.from || a.began-b.began > c.f.Shape.Timeout {
-			break // b is over: its server is the primary that a replaces, or failover-timeout has passed.
+			break // Promotion b is over: a replaces the server that b promoted, or failover-timeout has passed.
 		}
 		if b.party == a.party || b.from != a.from || b.to == a.to {
 			continue // No conflict. In particular, two parties may promote the same server.
@@ -56,8 +56,9 @@ func (c *checker) acted(a act) {
 	c.acts[a.name] = append(list, a)
 }
 
-// When a stock sentinel begins a failover, ours must notice within noticeMax, and must leave it promoteMin from its
-// start to finish. A stock failover that begins later than rivalsFirst after the primary is found down may be ignored.
+// When a stock sentinel begins a failover, our sentinels must notice within noticeMax, and must not interfere until
+// promoteMin after it began. They may ignore a stock failover that begins more than rivalsFirst after the primary is
+// found down.
 const (
 	noticeMax   = 250 * time.Millisecond
 	promoteMin  = 1200 * time.Millisecond
@@ -71,7 +72,7 @@ func (c *checker) defers(p *ledger.Primary) {
 	driver := f.sentinel(p.Failover.Driver)
 	primary, _ := f.Net.endpoints[p.Addr.String()].(*server)
 	if driver == nil || primary == nil || driver.unseen(primary) > f.Shape.DownAfter+rivalsFirst ||
-		// The primary is down for a reason other than silence, since an unknown time.
+		// A primary that was reachable so recently is down for a reason other than silence, and it is unknown since when.
 		driver.unseen(primary) < f.Shape.DownAfter/2 {
 		return
 	}
@@ -142,5 +143,5 @@ func (c *checker) meet() {
 	}
 }
 
-// party returns the value of act.party for group g.
+// party names sentinel group g as the decider of a promotion, for act.party.
 func party(g core.GroupID) string { return fmt.Sprint("group ", g) }

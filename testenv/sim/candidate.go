@@ -24,7 +24,7 @@ func (c *checker) best(of era, p *ledger.Primary, r *ledger.Candidate) {
 		return // The chosen process has since restarted.
 	}
 	if !c.data[p.Name][chosen.origin] {
-		// or an operator has promoted it already
+		// The server looks right if it follows the old primary, or if an operator has promoted it already.
 		plausible := chosen.primary == p.Failover.From.String() || chosen.primary == ""
 		forced := slices.Contains(c.promises.forced, p.Sync.Set.Number)
 		c.failUnless(bestCandidate, cmp.Or(neverHeard.when(len(c.heard[of]) == 0 && plausible), voidedByForce.when(forced)),
@@ -91,7 +91,7 @@ func (c *checker) eligible(p *ledger.Primary, began intent) (out []*server) {
 
 // outranks reports whether the eligible replica s, which had size bytes before the failover began, is better than
 // chosen: it has the better priority, or the same priority and more data. When a strict primary is replaced without a
-// hand-over, data ranks before priority, so that no other member needs a full sync.
+// hand-over, data ranks before priority, so that no other in-sync replica needs a full sync.
 func outranks(s *server, size uint64, chosen *server, way ledger.Way) bool {
 	if s.strict != nil && s.last.place().Promised() && way == ledger.Promote {
 		return size > chosen.size || size == chosen.size && s.priority < chosen.priority

@@ -24,7 +24,7 @@ type checker struct {
 	// exempted holds the exemptions that have kept this run from failing.
 	exempted map[exemption]bool
 
-	// fewFounders is set once half of the sentinels or fewer have formed a group.
+	// fewFounders is set once a group has been formed by no more than half of the sentinels.
 	fewFounders bool
 
 	// proposals holds every applied proposal, to detect one that is applied twice.
@@ -33,24 +33,25 @@ type checker struct {
 	hashes map[spot]string
 	// chosen is the server that each epoch promotes, according to the orders that sentinels sent.
 	chosen map[era]map[ledger.Epoch]ledger.Addr
-	// agreedTo is the same according to the ledger.
+	// agreedTo is the server that each epoch promotes, according to the sentinels' replicated ledger.
 	agreedTo map[era]map[ledger.Epoch]ledger.Addr
-	// obeyed is the same according to the orders that servers obeyed.
+	// obeyed is the server that each epoch promotes, according to the sentinels' orders that servers obeyed.
 	obeyed map[era]map[ledger.Epoch]ledger.Addr
 	newest map[core.GroupID]ledger.Epoch
 	// addresses holds, by primary name, every address that the primary has had, each with its highest epoch.
 	addresses map[string]map[ledger.Addr]ledger.Epoch
 	// now is the latest address of each primary, by name.
 	now map[string]ledger.Addr
-	// data holds, by primary name, the origin (see data.origin) of each data set that the primary has had.
+	// data holds, by primary name, the id (data.origin) of each data set that the primary has had.
 	data map[string]map[string]bool
 	// epochs is the current epoch that each sentinel saved last, by myid.
 	epochs map[string]ledger.Epoch
-	// config is the config epoch that was saved last, by sentinel and incarnation of a primary.
+	// config is the config epoch that each sentinel saved last for each primary. A primary that is removed and monitored
+	// again counts as a new one.
 	config map[string]ledger.Epoch
 	// groups holds every group that the fleet's sentinels have formed.
 	groups map[core.GroupID]bool
-	// foreign holds the groups that were formed with guests.
+	// foreign holds the groups that were formed with guests: temporary sentinels from outside the fleet.
 	foreign map[core.GroupID]bool
 	// dissolved holds the groups that have dissolved or yielded to another. A new group may form in place of each.
 	dissolved map[core.GroupID]bool
@@ -58,13 +59,14 @@ type checker struct {
 	successor map[core.GroupID]core.GroupID
 	// forcing is the sentinel that was last told to force a new group.
 	forcing *node
-	// founder is a survivor that has formed a new group by itself, and has yet to admit the others.
+	// founder is a sentinel that has formed a new group by itself after the majority was lost, and has yet to admit the
+	// others.
 	founder *node
-	// founded is when founder formed its group.
+	// founded is when the sentinel in the field founder formed its group.
 	founded time.Duration
 	// forced lists the groups that replaced others, in order.
 	forced []core.GroupID
-	// regrouped is set once FORCE has formed a new group; the old group may return.
+	// regrouped is set once FAILOVER FORCE has formed a new sentinel group; the old group may return.
 	regrouped bool
 	// stranded is set while the majority is lost, so that a survivor may replace the group.
 	stranded bool
@@ -78,9 +80,9 @@ type checker struct {
 	// contact holds, for each pair of sentinels in contact, when the contact began.
 	contact map[[2]string]time.Duration
 	stalls  map[stalling]*stall
-	// copies maps each replica that a group has had in steady view to the primary that it followed.
+	// copies maps each replica that a group has watched without disturbance to the primary that the replica followed.
 	copies map[era]map[*server]*server
-	// heard holds the replication ids that each group has had in steady view.
+	// heard holds, by group and primary name, the replication ids that the group has watched long enough to learn.
 	heard map[era]map[string]bool
 	// deposed holds the former primaries that have not become replicas yet, by address.
 	deposed map[string]*deposed
@@ -88,7 +90,8 @@ type checker struct {
 	refused map[[2]string]time.Duration
 	// behind holds since when a sentinel could have learned a newer address from a member of its group.
 	behind map[stalling]time.Duration
-	// missed is like behind, but for an address that any sentinel in contact knows.
+	// missed holds since when a sentinel could have learned a newer address from any sentinel in contact, even one outside
+	// its group.
 	missed map[stalling]time.Duration
 	// highest is the highest log index that any member of each group has applied.
 	highest map[core.GroupID]uint64
@@ -107,7 +110,8 @@ type checker struct {
 	promotions int
 	// seized counts the promotions by stock sentinels.
 	seized int
-	// late counts the orders that a sentinel sent after being suspended between confirming its fence and sending.
+	// late counts the orders to servers that a sentinel sent late, because it was suspended just after confirming its
+	// fencing token.
 	late int
 	// lost counts the bytes that a primary accepted and its successor lacks.
 	lost int64
@@ -119,8 +123,8 @@ type spot struct {
 	index uint64
 }
 
-// era identifies a primary name within one group. What a group has agreed does not bind a group that an operator puts
-// in its place.
+// era is a map key: a primary's name together with a sentinel group. It includes the group because what one group has
+// agreed does not bind another that an operator puts in its place.
 type era struct {
 	group core.GroupID
 	name  string
@@ -225,8 +229,9 @@ func (c *checker) bootedApart(n *node, other core.GroupID) bool {
 	})
 }
 
-// tied reports whether groups that formed unaware of each other have promoted different servers in the same epoch, or
-// one of them has promoted a server that was never in the other's in-sync sets.
+// tied reports whether two sentinel groups that formed unaware of each other have a conflict that no epoch decides:
+// they have promoted different servers in the same epoch, or one has promoted a server that was never in the other's
+// in-sync sets.
 func (c *checker) tied() bool {
 	inSet := func(s *server) bool { return s.strict != nil && len(s.last.place().Last.Members) > 0 }
 	primary, _ := c.f.Net.endpoints[c.now[name(0)].String()].(*server)
@@ -245,8 +250,8 @@ func (c *checker) tied() bool {
 	return false
 }
 
-// pledged checks that a sentinel pledges itself to a forming group at most ten times per second, since each pledge is a
-// disk write.
+// pledged checks that a sentinel promises to join a forming group at most ten times per second, since each such pledge
+// is a disk write.
 func (c *checker) pledged(n *node) {
 	n.pledges = append(slices.DeleteFunc(n.pledges, func(at time.Duration) bool { return c.f.Now-at > 2*time.Second }),
 		c.f.Now)
@@ -255,8 +260,8 @@ func (c *checker) pledged(n *node) {
 	}
 }
 
-// recovered checks that the survivor n replaces only a group that can make no more decisions, and that has not been
-// replaced yet.
+// recovered is called when sentinel n replaces its group by a new one. It checks that the old group can make no more
+// decisions, and has not been replaced already.
 func (c *checker) recovered(n *node) {
 	if !c.stranded && c.f.lost == 0 && !c.beyondRepair(n) {
 		c.fail(oneGroup, "%s replaces a group whose majority is not lost, or that was replaced already", n.addr())
@@ -266,7 +271,8 @@ func (c *checker) recovered(n *node) {
 	c.founded = c.f.Now
 }
 
-// beyondRepair reports whether the survivor n may replace the group in which it has no leader.
+// beyondRepair reports whether the leaderless sentinel n may form a new group, because its own has lost too many
+// members to recover.
 func (c *checker) beyondRepair(n *node) bool {
 	_, beyond := n.Survivors(func(id string) *virtual.Member {
 		if o := c.f.sentinel(id); o != nil {
@@ -277,7 +283,7 @@ func (c *checker) beyondRepair(n *node) bool {
 	return beyond && c.successor[n.Stall.Group] == 0
 }
 
-// replacedBy records that the group next has replaced all of the fleet's earlier groups.
+// replacedBy records that the sentinel group with the id next has replaced all of the fleet's earlier groups.
 func (c *checker) replacedBy(next core.GroupID) {
 	for g := range c.groups {
 		c.successor[g] = next
@@ -372,7 +378,8 @@ func (c *checker) appliedEntry(n *node, e core.Entry, r ledger.Result) {
 	}
 }
 
-// fenced checks that only a failover's driver advances it, and only under its current fence.
+// fenced checks that a failover is advanced only by the sentinel that carries it out (its driver), and only with the
+// current fencing token.
 func (c *checker) fenced(ch ledger.Change, fence uint64) {
 	if f := ch.Primary.Failover; f.Driver != ch.By || f.Fence != fence {
 		c.fail(fencedSteps,
@@ -381,7 +388,7 @@ func (c *checker) fenced(ch ledger.Change, fence uint64) {
 }
 
 // told checks that a server which supports epochs learns the epoch in which an operator's failover promoted it, unless
-// it dies, hangs or is cut off before the order in flight arrives.
+// it dies, hangs or is cut off before the sentinel's command that carries the epoch arrives.
 func (c *checker) told(of era, a ledger.Addr, e ledger.Epoch, driver *node) {
 	s, _ := c.f.Net.endpoints[a.String()].(*server)
 	began := c.intents[of][e].at
@@ -410,11 +417,11 @@ func (c *checker) address(name string, a ledger.Addr, e ledger.Epoch) {
 	c.now[name] = a
 }
 
-// moment runs once per replication tick. It records the origin of each primary's data, and which deposed servers are
+// moment runs once per replication tick. It records which data set each primary holds, and which former primaries are
 // reachable.
 func (c *checker) moment() {
 	for name, a := range c.now {
-		// even if a late order has made it replicate from another server
+		// s counts as the primary even if a delayed REPLICAOF has made it replicate from another server.
 		if s, _ := c.f.Net.endpoints[a.String()].(*server); s != nil && s.up {
 			note(c.data, name, s.origin, true)
 		}
@@ -502,7 +509,7 @@ func (c *checker) sending(n *node, s monitor.Send) {
 		found := false
 		for _, p := range n.book.Primaries() {
 			f := p.Failover
-			if f == nil && p.Addr == to { // The agreed primary is promoted again, since a late order has made it a replica.
+			if f == nil && p.Addr == to { // The agreed primary is promoted again if a delayed REPLICAOF has made it a replica.
 				found = true
 			}
 			if f == nil || f.Driver != n.id || f.Candidate != to {
@@ -510,7 +517,7 @@ func (c *checker) sending(n *node, s monitor.Send) {
 			}
 			switch {
 			case f.State == ledger.Following && f.Way == ledger.Switchover:
-				// After a hand-over, the order only tells the new primary its epoch.
+				// In a coordinated failover the candidate is already the primary, and the order only tells it its epoch.
 				found = true
 			case f.State == ledger.Promoting:
 				found = true

@@ -28,9 +28,9 @@ type query struct {
 // they are there to check those.
 const (
 	noticedStall = 300 * time.Millisecond  // A sentinel notices that it was suspended for this long.
-	catchUpMin   = 500 * time.Millisecond  // After that it withholds unconfirmed addresses for this long.
+	catchUpMin   = 500 * time.Millisecond  // After such a suspension, it withholds unconfirmed addresses this long.
 	addressMax   = time.Second             // A request for an address is answered or refused within this time.
-	commandMax   = 1500 * time.Millisecond // Any other command runs within this time.
+	commandMax   = 1500 * time.Millisecond // Commands other than address requests run within this time.
 )
 
 // query makes a client ask each sentinel for an address about once a second, and more often while the sentinel is

@@ -11,16 +11,17 @@ import (
 	"valkey/sentinel/monitor"
 )
 
-// control records what the operator of a controlled fleet has requested, and the replies. The checks judge the
-// sentinels by these records, and never read a pause, a failover count or a target from a ledger.
+// control records the PAUSE, RESUME and FAILOVER TO commands that the operator has sent, and the replies. The checks
+// judge the sentinels by these records, and never read a pause, a failover count or a target from a ledger.
 type control struct {
 	check   *checker
 	awaited map[awaited]func(err error)
-	// holds is keyed by primary name.
+	// holds has the pauses and the spent failover budget of each primary, by name.
 	holds map[string]*hold
 	// targets holds the target of each FAILOVER TO that was answered with OK.
 	targets map[era]map[ledger.Epoch]ledger.Addr
-	// steady is when each sentinel last had a view of each server that had been undisturbed for reconnectMax.
+	// steady holds, for each sentinel and server, the latest time at which the sentinel had been reaching the server
+	// undisturbed for reconnectMax.
 	steady map[listing]time.Duration
 	// jumped is set once any sentinel's wall clock has jumped.
 	jumped bool
@@ -39,8 +40,8 @@ func newControl(c *checker) control {
 	}
 }
 
-// incarnation identifies a primary name within a group, until all members have removed it. Pauses and budgets apply
-// only to their own incarnation.
+// incarnation identifies a monitored primary within a group. If all members remove the primary and its name is
+// monitored again, that is a new incarnation, to which earlier pauses and spent budgets do not apply.
 type incarnation struct {
 	group core.GroupID
 	ref   ledger.Ref
@@ -50,13 +51,13 @@ type incarnation struct {
 type hold struct {
 	// open counts the PAUSE and RESUME commands whose log entries may still be applied.
 	open int
-	// overlapped is set if the latest such command was sent while another was open.
+	// overlapped is set if the latest PAUSE or RESUME was sent while an earlier one could still be applied.
 	overlapped bool
 	// pauses counts the PAUSE commands that were answered with OK.
 	pauses int
-	// binds is the incarnation that the latest pause applies to.
+	// binds identifies the group and the monitored primary that the latest pause applies to.
 	binds incarnation
-	// lasts is the time until which that pause is certainly in force.
+	// lasts is the time until which the latest pause is certainly in force.
 	lasts time.Duration
 	// mayLast is the time until which some pause may be in force.
 	mayLast time.Duration
@@ -67,7 +68,7 @@ type hold struct {
 	promoted []time.Duration
 }
 
-// spending is an automatic failover that has promoted its candidate.
+// spending is one use of the failover budget: an automatic failover that has promoted its candidate.
 type spending struct {
 	of    incarnation
 	began time.Duration
@@ -124,7 +125,8 @@ func (c *control) began(group core.GroupID, ch ledger.Change) {
 	counted := slices.DeleteFunc(slices.Clone(h.spent), func(s spending) bool {
 		return s.of != of || f.Now-s.began >= budget.Window
 	})
-	hasBudget := slices.ContainsFunc(f.Nodes, func(n *node) bool { return n.id == ch.By }) // Guests have no budget.
+	// A visiting sentinel from outside the fleet has no failover budget.
+	hasBudget := slices.ContainsFunc(f.Nodes, func(n *node) bool { return n.id == ch.By })
 	if f.Shape.controlled() && hasBudget && h.open == 0 && len(counted) >= budget.Failovers {
 		c.check.failUnless(budgetHolds, clockJumped.when(c.jumped), "%s is failed over after %d times since %.3f, with %+v",
 			p.Name, len(counted), counted[0].began.Seconds(), budget)
@@ -146,8 +148,9 @@ func (c *control) promoted(n *node, p *ledger.Primary) {
 	}
 }
 
-// excuse returns the exemption from no-stall that applies while a pause or the budget may be holding a failover back. A
-// group that was formed from an older log may have the entry of a pause but not that of its end.
+// excuse returns the exemption from the no-stall check that applies while SENTINEL PAUSE or the failover budget may be
+// preventing a failover. A group that was formed from an older log may have the entry that starts a pause but not the
+// one that ends it.
 func (c *control) excuse(name string) exemption {
 	f, h := c.check.f, c.hold(name)
 	if !f.Shape.controlled() {

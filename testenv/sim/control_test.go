@@ -9,9 +9,9 @@ import (
 	"valkey/testenv/virtual"
 )
 
-// withControl makes two fleets in seven controlled (see Shape.controlled), or every fleet if the flags ask for control
-// faults. Such a fleet has no stock sentinels, which lack these features. Its down-after is lengthened, so that
-// detection by crash evidence can be told from it.
+// withControl gives crash-after and a failover budget to two fleets in seven (see Shape.controlled), or to every fleet
+// if the flags name one of controlFaults. Such a fleet has no stock sentinels, which lack these features. Its
+// down-after is lengthened, so that detecting a crash is clearly faster than waiting for down-after.
 func withControl(s Shape) Shape {
 	asked := slices.ContainsFunc(s.Faults, func(name string) bool { return slices.Contains(controlFaults, name) })
 	if !asked && (s.Seed%7 > 1 || s.Mixed || *only != "" || *named != "") {
@@ -29,7 +29,7 @@ func withControl(s Shape) Shape {
 // TestCrashIsFailedOverAfterCrashAfter checks that a crashed primary is replaced after crash-after rather than
 // down-after, and that the failover ends without waiting for the dead server.
 func TestCrashIsFailedOverAfterCrashAfter(t *testing.T) {
-	// entries allows for the failover's log entries; some messages take 50 ms.
+	// entries is the time allowed for agreeing on the failover's log entries; some messages take 50 ms.
 	const crashAfter, entries = 200 * time.Millisecond, 150 * time.Millisecond
 	for seed := range uint64(10) {
 		f := begin(t, Shape{

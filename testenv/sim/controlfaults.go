@@ -7,7 +7,7 @@ import (
 	"valkey/sentinel/monitor"
 )
 
-// controlFaults names the faults that happen only to controlled fleets.
+// controlFaults names the faults that happen only to fleets that use the failover controls (see [Shape.controlled]).
 var controlFaults = []string{"paused", "targeted-failover", "flapping", "firewall-rejects"}
 
 // controlled reports whether the fleet uses the failover controls: the sentinels have crash-after-milliseconds and a

@@ -78,8 +78,9 @@ func (f *Fleet) damageFile(t target) {
 	}
 }
 
-// acceptDamage makes the operator use FORCE if CKQUORUM reports damaged data, which it may do only if no good copy is
-// left. A copy that has missed the group's last in-sync set is not good, as it may lack writes that a damaged file has.
+// acceptDamage makes the operator use FAILOVER FORCE if CKQUORUM reports damaged data. CKQUORUM may report that only if
+// no good copy is left. A copy that has missed the group's last in-sync set is not good, as it may lack writes that a
+// damaged file has.
 func (f *Fleet) acceptDamage() {
 	n := f.leader()
 	if f.Shape.MinSync == 0 || n == nil || f.Now-f.tidied < forkNoticed {
@@ -128,8 +129,8 @@ func (f *Fleet) writeWithoutSet(t target) {
 	}
 }
 
-// stray appends a write that is made without leading an in-sync set. The real repl.History computes the resulting
-// ancestry.
+// stray appends a write that the primary makes without leading an in-sync set. The real repl.History computes how that
+// changes the data's ancestry (its record of the histories that it continues).
 func (s *server) stray() {
 	h := repl.New(s.history.ID(), 0)
 	h.AppendRaw(make([]byte, s.last.end), repl.AnyDB)

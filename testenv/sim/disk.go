@@ -14,15 +14,16 @@ import (
 type disk struct {
 	// minSync is min-sync-replicas in the configuration file.
 	minSync int
-	// finds is what the next start finds instead of withAll, if something has happened to the files.
+	// finds is what data the server's next start will find. It is withAll unless something has happened to the files.
 	finds restart
 	// cramped means that the disk has space for only one copy of the data.
 	cramped bool
-	// tooFull means that the last full sync was refused, since the old data could not be set aside.
+	// tooFull means that the last full sync was refused, since the disk had no room to keep a copy of the old data.
 	tooFull bool
-	// mark is what the last process wrote on a clean shutdown, or nil.
+	// mark is the record of a clean shutdown that the last process wrote, or nil. It lets a restart prove that no write
+	// was lost.
 	mark *strict.Mark
-	// aside lists the data that was set aside, oldest first.
+	// aside lists the old data that the server has saved before replacing it ("set aside"), oldest first.
 	aside []asideItem
 }
 
@@ -36,7 +37,7 @@ type asideItem struct {
 // Every copy of the data takes copyBytes, a disk holds diskCopies copies, and set-aside-max-items is itemsMax.
 const copyBytes, diskCopies, itemsMax = 8 << 20, 100, 16
 
-// room describes the disk's usage and limits to the real set-aside rules.
+// room returns the disk's usage and limits, as input for the server's real rules on how much old data it may set aside.
 func (d *disk) room() setaside.Room {
 	items := int64(len(d.aside))
 	r := setaside.Room{
@@ -65,7 +66,8 @@ func (d data) withoutPosition() data {
 	return d
 }
 
-// tips returns the last effect of each history that the data contains, including salvaged ones.
+// tips returns the last command of each history that the data contains, including histories that were loaded without
+// their replication position (see [salvage]).
 func (d data) tips() []*effect {
 	tips := []*effect{d.last}
 	for s := d.salvaged; s != nil; s = s.older {
@@ -90,7 +92,8 @@ func (d data) beyond(other data) (writes []*effect) {
 	return writes
 }
 
-// sharedDepth returns the depth of the last effect that the histories ending in a and b share, or -1 if there is none.
+// sharedDepth returns the position of the last command that the histories ending in a and b share, or -1 if there is
+// none.
 func sharedDepth(a, b *effect) int {
 	for a != b && a != nil && b != nil {
 		if a.depth < b.depth {
@@ -104,7 +107,7 @@ func sharedDepth(a, b *effect) int {
 	return a.depth
 }
 
-// holds reports whether a write can be read from the item.
+// holds reports whether this set-aside data contains write.
 func (i asideItem) holds(write *effect) bool {
 	if i.tailFrom > 0 {
 		return write.end > i.tailFrom && i.last.has(write)
@@ -112,7 +115,8 @@ func (i asideItem) holds(write *effect) bool {
 	return slices.ContainsFunc(i.tips(), func(e *effect) bool { return e.has(write) })
 }
 
-// provenance describes the snapshot's history to the real rule that decides what to set aside.
+// provenance returns the snapshot's replication history as input for [setaside.Judge], which decides whether data must
+// be saved before it is replaced.
 func (c snapshot) provenance() setaside.Data {
 	place := c.last.place()
 	d := setaside.Data{Offset: c.at.Offset, Last: place.Last, Ancestry: place.Ancestry}
@@ -125,8 +129,8 @@ func (c snapshot) provenance() setaside.Data {
 	return d
 }
 
-// setAside saves what the real set-aside rule wants kept before a full sync replaces the data with the snapshot next.
-// It reports false if the disk lacks the space.
+// setAside is called before a full sync replaces the server's data with next. It saves whatever part of the old data
+// [setaside.Judge] wants kept, and reports false if the disk lacks the space.
 func (s *server) setAside(next snapshot) bool {
 	own, held := s.snapshot().provenance(), s.holdings()
 	// A snapshot has no offset without a backlog, but the server's offset grows regardless.

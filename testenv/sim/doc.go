@@ -105,8 +105,9 @@
 // Fleet.mayLose says what holds before there is a group.
 //
 // One fleet in five is in strict mode (strictserver.go). Its servers have clients, real values, clocks that are 1 %
-// off, and late acknowledgements and fsyncs. Faults also hit them just after a pledge or a new in-sync set. Leases have
-// any length, and in one such fleet in three, some processes know only full-length leases.
+// off, and late acknowledgements and fsyncs. Faults also hit them just after a pledge (a server's promise to accept no
+// earlier group's in-sync sets) or a new in-sync set. Leases have any length, and in one such fleet in three, some
+// processes know only full-length leases.
 //
 // # Kept sessions
 //

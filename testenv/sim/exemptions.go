@@ -87,8 +87,8 @@ func (e exemption) when(holds bool) exemption {
 	return noExemption
 }
 
-// The rules in needOneGroup assume that a replaced group never returns. Those in needAllStrict assume that all servers
-// of a strict fleet are in strict mode.
+// The checks in needOneGroup assume that a sentinel group never returns once it has been replaced. The checks in
+// needAllStrict assume that all servers of a strict fleet are in strict mode.
 var (
 	needOneGroup  = []rule{oneGroup, oneAuthority, epochsGrow}
 	needAllStrict = []rule{keepsServing}

@@ -62,18 +62,20 @@ type Shape struct {
 	MinSync int
 	// Operated means that a simulated operator works on this strict fleet: see operator.go.
 	Operated bool
-	// Kept gives this strict fleet kept sessions: see sessions.go. Such a fleet has no neighbour.
+	// Kept adds front ports to this strict fleet, whose client sessions must survive failovers: see sessions.go. It
+	// excludes Neighbour.
 	Kept bool
 	// Faults, if set, names the faults from which three draws in four are made.
 	Faults []string
 	// Spared names faults that happen only if Faults asks for them.
 	Spared []string
 
-	// OlderServers makes a third of the strict server processes act as an older release that knows only full-length
-	// leases.
+	// OlderServers makes a third of the strict server processes act as an older release, which cannot shorten the
+	// primary's lease.
 	OlderServers bool
 
-	// CrashAfter is crash-after-milliseconds. Above 0 the fleet is controlled: see controlfaults.go.
+	// CrashAfter is crash-after-milliseconds. Above 0, the fleet also uses the other failover controls: see
+	// controlfaults.go.
 	CrashAfter time.Duration
 	Budget     monitor.Budget
 }
@@ -101,11 +103,11 @@ type Fleet struct {
 	lost int
 	// busy is set while the operator is in a procedure that involves several sentinels.
 	busy bool
-	// visitors holds the myids of all guests so far.
+	// visitors holds the myids of all guests (extra sentinels that come and then leave for good) so far.
 	visitors map[string]bool
-	// tidied is when the fleet was mended, or the operator last made the sentinels forget what they knew.
+	// tidied is when all faults were mended, or when the operator last made the sentinels forget what they knew.
 	tidied time.Duration
-	// unforked is when the operator last saw no replica that keeps a diverged history.
+	// unforked is the last time at which the operator found no replica holding on to writes that its primary lacks.
 	unforked time.Duration
 	ghosts   int
 	// replaced is set once a sentinel has lost its log or was removed, or a guest has come. From then on, sentinels that
@@ -257,7 +259,7 @@ func (n *node) address(p int) (ledger.Addr, bool) {
 	return n.mon.Address(name(p))
 }
 
-// pulse advances replication, the kept sessions and the per-tick checks, and reschedules itself every moment.
+// pulse advances replication, the kept sessions and the per-tick checks, and schedules itself again for the next tick.
 func (f *Fleet) pulse() {
 	for _, s := range f.Servers {
 		s.replicate()

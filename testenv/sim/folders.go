@@ -12,7 +12,8 @@ import (
 // folder is a copy of a server's files.
 type folder struct {
 	file snapshot
-	// dataID is the server's data id. It is empty unless the server has an append-only file that is always fsynced.
+	// dataID is the id by which the server shows that it has kept its data across a restart. It is empty unless the server
+	// has an append-only file that is always fsynced.
 	dataID string
 }
 
@@ -99,8 +100,8 @@ func (f *Fleet) returnStale(t target, snapshots map[*server]*folder) {
 // configuration.
 func (f *Fleet) beginAnew(t target) {
 	first, keeper := f.Servers[0], f.Servers[1+f.Rand.IntN(len(f.Servers)-1)]
-	// New sentinels cannot tell which fleet an empty server belongs to, if the neighbour's sentinels still monitor its
-	// address.
+	// If the neighbour fleet's sentinels still monitor a server's address, new sentinels cannot tell which fleet that
+	// server belongs to once it is empty.
 	shared := slices.ContainsFunc(f.Servers, func(s *server) bool { return s.reused })
 	if f.busy || !f.whole() || len(f.guests) > 0 || shared {
 		return

@@ -16,8 +16,8 @@ func trio(t *testing.T) (f *Fleet, a, b, c *server) {
 	return f, f.Servers[0], f.Servers[1], f.Servers[2]
 }
 
-// mustServe checks that all servers end up following one primary, which acknowledges writes, and that the forked
-// exemption was not needed.
+// mustServe checks that all servers end up following one primary, which acknowledges writes, and that no stale read had
+// to be excused by a fork of the history (the exemption forked).
 func (f *Fleet) mustServe(t *testing.T) {
 	t.Helper()
 	settled := f.Until(time.Minute, f.allCopy)
@@ -27,8 +27,8 @@ func (f *Fleet) mustServe(t *testing.T) {
 	}
 }
 
-// TestCopiedFolderDoesNotAnswerForTheOriginal checks that a server with a copy of another's folder does not pass for
-// that server while it is away, even to a new group.
+// TestCopiedFolderDoesNotAnswerForTheOriginal starts a server from a copy of another's folder. While the original is
+// down, the copy must not pass for it, even to a new sentinel group.
 func TestCopiedFolderDoesNotAnswerForTheOriginal(t *testing.T) {
 	f, a, b, c := trio(t)
 	c.priority = 0
@@ -49,8 +49,8 @@ func TestCopiedFolderDoesNotAnswerForTheOriginal(t *testing.T) {
 	}
 }
 
-// TestRestoredMember restores a member's folder so that it shows an old in-sync set, all of whose members answer. The
-// ledger knows a later set, so the history must not fork.
+// TestRestoredMember restores a server's folder so that it shows an old in-sync set, all of whose members answer. The
+// sentinels' ledger knows a later set, so the old data must not start a diverging history.
 func TestRestoredMember(t *testing.T) {
 	f, a, b, c := trio(t)
 	f.killServer(c, 5*time.Second, withAll)
@@ -67,8 +67,8 @@ func TestRestoredMember(t *testing.T) {
 	f.mustServe(t)
 }
 
-// TestRestoredMembers restores two members from old folders. They serve under a new group, which cannot know better.
-// The third server must keep its newer data when it returns.
+// TestRestoredMembers restores two of three servers from old copies of their folders. They serve under a new sentinel
+// group, which cannot know that their data is old. The third server must keep its newer data when it returns.
 func TestRestoredMembers(t *testing.T) {
 	f, a, b, c := trio(t)
 	f.killServer(c, 5*time.Second, withAll)

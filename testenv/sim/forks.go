@@ -12,12 +12,13 @@ import (
 	"valkey/sentinel/warning"
 )
 
-// A history forks when a group serves without values that survive only on servers that it does not know of. No protocol
-// can prevent that. The checks verify that it happens only then, that neither side's data is destroyed, and that the
-// fork is reported.
+// A history forks when a sentinel group lets a primary serve without values that survive only on servers that the group
+// does not know of. No protocol can prevent that. The checks verify that it happens only then, that neither side's data
+// is destroyed, and that the fork is reported.
 
-// noteMissed runs when the sentinel by makes a claim. It marks an effect as missed if the claim could not be expected
-// to wait for any server that holds the effect. last has the group's last in-sync set.
+// noteMissed runs when a sentinel (by) claims the right to issue in-sync sets. It marks a command of the stream as
+// missed if the sentinel could not be expected to wait for any server that holds the command. last has the group's last
+// in-sync set.
 func (p *promises) noteMissed(by *node, last *ledger.Sync) {
 	if by == nil || by.mon == nil {
 		return
@@ -31,8 +32,8 @@ func (p *promises) noteMissed(by *node, last *ledger.Sync) {
 	witnessed := knowsMembers && slices.ContainsFunc(f.Servers, func(s *server) bool {
 		return s.logs && hasSet(s) && s.last.set.Number == last.Set.Number && slices.Contains(members, s.addr())
 	})
-	// The claim must ask the servers in certain in any case. It must ask those in known unless a restored disk hides that
-	// the effect was lost.
+	// A sentinel that claims the right to issue in-sync sets must always ask the servers in the list certain. It must ask
+	// those in the list known too, unless a restored disk hides that a write was lost.
 	var certain, known []*server
 	for _, s := range f.Servers {
 		watched := by.watches(name(0), s.addr())
@@ -51,8 +52,8 @@ func (p *promises) noteMissed(by *node, last *ledger.Sync) {
 	}
 }
 
-// apart reports whether the histories ending in a and b differ in an effect that a claim has missed (see
-// effect.missed).
+// apart reports whether the histories ending in a and b have forked: they differ in a command that survived only on
+// servers for which the sentinels could not be expected to wait (see effect.missed).
 func apart(a, b *effect) bool {
 	for a != b {
 		if a == nil || b != nil && b.depth > a.depth {
@@ -66,8 +67,8 @@ func apart(a, b *effect) bool {
 	return false
 }
 
-// givesUp checks that a full sync replaces the data of s only if the new data, which ends in copied, has the values
-// that clients were told of.
+// givesUp checks that a full sync replaces the data of s only if the new data has the values that clients have written
+// or read. copied is the last command in the new data.
 func (p *promises) givesUp(s *server, copied *effect) {
 	common := copied
 	for e := s.last; e != nil; e = e.prev {
@@ -88,9 +89,9 @@ func (p *promises) givesUp(s *server, copied *effect) {
 	}
 }
 
-// elected checks best-survivor when the sentinel by issues in-sync set x with a new primary: no server in that
-// sentinel's steady view may have all of the new primary's acknowledged writes and more. It makes no difference whether
-// strict mode was on for those writes, or whether that server's file is damaged.
+// elected runs the best-survivor check when a sentinel (by) issues an in-sync set (x) with a new primary. No server in
+// that sentinel's steady view (see node.steadySince) may have all of the new primary's acknowledged writes and more. It
+// makes no difference whether strict mode was on for those writes, or whether that server's file is damaged.
 func (p *promises) elected(x syncset.Set, by *node) {
 	f, former := p.check.f, p.leader
 	p.leader = x.Primary().Run
@@ -116,8 +117,8 @@ func (p *promises) elected(x syncset.Set, by *node) {
 	}
 }
 
-// keepsOtherHistory reports whether s is a disconnected replica that has diverged: its data is under a different claim
-// than its primary's, and has a write that the primary lacks.
+// keepsOtherHistory reports whether s is a disconnected replica that has diverged: it has a write that its primary
+// lacks, and their last in-sync sets were issued under different claims (numbered rights to issue such sets).
 func (s *server) keepsOtherHistory() bool {
 	p, _ := s.n.endpoints[s.primary].(*server)
 	if s.strict == nil || !s.up || s.linkUp || s.last == nil || p == nil || !p.up || p.last == nil {

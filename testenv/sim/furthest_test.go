@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// TestStrictFailoverNeedsNoFullSync checks that no member needs a full sync when the one with the better priority lags,
-// or when the old primary keeps feeding the members. The member with the better priority must be the primary in the
-// end.
+// TestStrictFailoverNeedsNoFullSync checks that no in-sync replica needs a full sync after a failover, even if the
+// replica with the better priority lags or the old primary keeps sending writes. The replica with the better priority
+// must be the primary in the end.
 func TestStrictFailoverNeedsNoFullSync(t *testing.T) {
 	for name, fault := range map[string]func(f *Fleet, old, preferred *server){
 		"the primary dies": func(f *Fleet, old, preferred *server) {

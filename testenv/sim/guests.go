@@ -28,7 +28,7 @@ func (f *Fleet) recreate(t target) {
 			f.busy = false
 			return
 		case n != nil && !f.bearsLoss():
-			// Like a rolling update, ask CKQUORUM first, and wait until the lost vote is removed.
+			// As a rolling update would, wait until CKQUORUM is content and the last recreated sentinel's old vote is removed.
 			f.After(time.Second, next)
 			return
 		}

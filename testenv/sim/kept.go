@@ -29,7 +29,8 @@ func (c *checker) complete(p *ledger.Primary) {
 // reported after five seconds, but each new connection restarts that time.
 const tellMax = 20 * time.Second
 
-// refuses records when s began to refuse a command that the sentinel by sends periodically. MULTI is not periodic.
+// refuses records when s began to refuse a command that a sentinel (by) sends periodically. It ignores MULTI, which is
+// not periodic.
 func (c *checker) refuses(s *server, by endpoint) {
 	k := [2]string{by.addr(), s.addr()}
 	if _, ok := c.refused[k]; !ok && s.refusedWord != "MULTI" {
@@ -37,7 +38,8 @@ func (c *checker) refuses(s *server, by endpoint) {
 	}
 }
 
-// refusals checks that a sentinel reports a server that keeps refusing its commands, in its log and its history.
+// refusals checks that when a server keeps refusing a sentinel's commands, the sentinel reports that in its log and its
+// history.
 func (c *checker) refusals() {
 	for _, n := range c.f.Nodes {
 		for i, s := range c.f.Servers {

@@ -13,12 +13,12 @@ import (
 type deposed struct {
 	name  string
 	group core.GroupID
-	// ref identifies the primary's incarnation. It changes when all members have removed the primary and one monitors it
-	// again.
+	// ref identifies one period during which the group monitors the primary's name. It changes when all members have
+	// removed the primary and one monitors it again.
 	ref   ledger.Ref
 	epoch ledger.Epoch
 	since time.Duration
-	// history is the replication id that the new primary continued from.
+	// history is the replication id that the new primary had before its promotion.
 	history string
 	// contact holds, for each sentinel that may reconfigure the server, since when it has reached both the server and the
 	// Raft leader.
@@ -29,10 +29,10 @@ type deposed struct {
 // two messages that are lost while the group confirms the order.
 const correctMax = 350 * time.Millisecond
 
-// promoteAgain is how long a sentinel waits before it repeats an order.
+// promoteAgain is how long a sentinel waits before it repeats an order, such as REPLICAOF, to a server.
 const promoteAgain = time.Second
 
-// depose records that a failover has replaced the former primary of p.
+// depose records the server that p's failover has just replaced as the primary.
 func (c *checker) depose(of era, p *ledger.Primary) {
 	history := ""
 	if s, _ := c.f.Net.endpoints[p.Addr.String()].(*server); s != nil {
@@ -64,8 +64,8 @@ func (c *checker) reach() {
 	}
 }
 
-// mayOrder reports whether the sentinel has applied the entry that deposed d, and could get the group to confirm an
-// order.
+// mayOrder reports whether the sentinel has applied the log entry that replaced the former primary d, and could get its
+// group to confirm an order to that server.
 func (n *node) mayOrder(d *deposed) bool {
 	p := n.book.Primary(d.name)
 	applied := p != nil && n.caught && n.group() == d.group && p.ConfigEpoch >= d.epoch
@@ -103,8 +103,8 @@ func (f *Fleet) served(n *node) bool {
 	return near > l.status().Voters/2 && f.within(n, l)
 }
 
-// heeded reports whether n is the leader or reaches it directly. A sentinel relays through another member only after it
-// has noticed that the leader is unreachable.
+// heeded reports whether n is the Raft leader or reaches it directly. An indirect path does not count, because a
+// sentinel relays through another member only after it has noticed that the leader is unreachable.
 func (f *Fleet) heeded(n *node) bool {
 	l := f.sentinel(n.status().Leader)
 	return l == n || l != nil && f.Net.both(n.addr(), l.addr())
@@ -143,8 +143,8 @@ func (f *Fleet) anyNode(so func(n *node) bool) bool {
 	return false
 }
 
-// confirmed checks fresh-reads once the group has confirmed a read by n. before is the highest index that any member
-// had applied when n asked, and n must have applied it too.
+// confirmed runs the fresh-reads check once the group has confirmed a linearizable read by sentinel n. before is the
+// highest log index that any member had applied when n asked; n must have applied it too.
 func (c *checker) confirmed(n *node, group core.GroupID, before uint64) {
 	if n.group() == group && n.book.Index() < before {
 		c.fail(freshReads, "%s has applied entry %d of %s, and another had %d when the group was asked",
@@ -195,8 +195,8 @@ func (f *Fleet) couldLearn(n *node, name string) bool {
 // hello; ours may first have to join the group.
 const outdatedMax = 15 * time.Second
 
-// outdated checks that n, whether a member or not, switches to a live primary that it reaches, if a sentinel in contact
-// with n answers that primary with a higher epoch.
+// outdated checks that sentinel n learns of a failover in time, even if it is not a member of the group. It must switch
+// to a live primary that it reaches, if a sentinel in contact with n names that primary with a higher epoch.
 func (c *checker) outdated(n *node, p int) {
 	f, k := c.f, stalling{n.addr(), name(p)}
 	own, watches := n.address(p)

@@ -31,7 +31,8 @@ type network struct {
 	w         *virtual.World
 	endpoints map[string]endpoint
 	cuts      map[[2]string]bool
-	// rejects holds until when a cut from a sentinel to a server refuses connections instead of dropping packets.
+	// rejects holds, by sentinel and server address, the time until which their blocked path refuses connections instead
+	// of dropping packets.
 	rejects map[[2]string]time.Duration
 	// stock lists the stock sentinels, which listen for hellos without a connection.
 	stock []*stock
@@ -71,7 +72,7 @@ type conn struct {
 	stale bool
 	// there is the earliest time at which the next message may reach the far end, to keep messages in order.
 	there time.Duration
-	// back is the same for the near end.
+	// back is the earliest time at which the next message may reach the near end.
 	back time.Duration
 }
 

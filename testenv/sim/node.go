@@ -16,10 +16,10 @@ import (
 	"valkey/testenv/virtual"
 )
 
-// node is one of our sentinels: the real pure packages (Raft, ledger, monitor, admission), inside a minimal simulated
-// shell.
+// node is one of our sentinels: the real packages that do no I/O (Raft, ledger, monitor, admission), connected by a
+// minimal simulation of the process around them.
 type node struct {
-	// alarmedAt is when CKQUORUM last failed, or there last was no outage for it to report.
+	// alarmedAt is the latest time at which CKQUORUM failed or had no outage to report.
 	alarmedAt time.Duration
 
 	virtual.Member
@@ -36,7 +36,8 @@ type node struct {
 	skew time.Duration
 	// healed is when the last write that began on a slow disk will have finished.
 	healed time.Duration
-	// hold makes the process suspend itself just before it sends its next order (the late-order fault).
+	// hold makes the process suspend itself just before it sends its next command that changes a server's role (the
+	// late-order fault).
 	hold bool
 
 	// disk holds the Raft log.
@@ -71,24 +72,24 @@ type node struct {
 	// first is the group that the disk belonged to when the process started.
 	first core.GroupID
 	req   uint64
-	// pledges holds the times of its recent pledges to a forming group.
+	// pledges holds the times at which the sentinel recently promised to join a group that was forming.
 	pledges []time.Duration
 
 	// The checks' observations of this sentinel.
 	sights map[*server]*sight
 	// ranAt is when the process was last seen not suspended.
 	ranAt time.Duration
-	// stoppedAt is when it was last seen suspended.
+	// stoppedAt is when the process was last seen suspended.
 	stoppedAt time.Duration
 	// tiltEnds is when a stock sentinel in this one's place would leave TILT mode.
 	tiltEnds time.Duration
 	// resetAt is when an operator last made it forget its servers and sentinels.
 	resetAt time.Duration
-	// movedAt is when a primary's address in its config file last changed.
+	// movedAt is when a primary's address last changed in the sentinel's config file.
 	movedAt time.Duration
-	// ledAt is when it last had a leader, or a valid reason to have none.
+	// ledAt is when the sentinel last had a Raft leader, or a valid reason to have none.
 	ledAt time.Duration
-	// unledAt is when it last had no leader.
+	// unledAt is when the sentinel last had no Raft leader.
 	unledAt time.Duration
 
 	admitter admission.Controller[*query]
@@ -102,8 +103,8 @@ type node struct {
 	// shown is the address that the client-reconfig-script was last given, by primary name. Primaries without such a
 	// script have no entry.
 	shown map[string]ledger.Addr
-	// left holds the primary names that the sentinel was told to remove, while the ledger may still list it as their
-	// watcher.
+	// left holds the names of primaries for which the sentinel got SENTINEL REMOVE, although the ledger may still list it
+	// as watching them.
 	left    map[string]bool
 	answers map[uint64]monitor.Answer
 }
@@ -249,7 +250,8 @@ func (m machine) Restore(data []byte) error {
 	return nil
 }
 
-// Show encodes the primaries that this group claims, for another group's Yields.
+// Show encodes the primaries that this sentinel group regards as its own. Another group passes the result to Yields, to
+// decide which of the two gives way.
 func (m machine) Show() []byte {
 	quorums := map[string]int{}
 	for _, p := range m.n.mon.State().Primaries {
@@ -313,8 +315,8 @@ func (n *node) effects(e core.Effects) {
 	}
 }
 
-// stand tells the monitor and the admission controller the sentinel's standing in its group, and starts catching up
-// once there is a leader.
+// stand passes the sentinel's Raft status to the monitor and the admission controller, and starts catching up with the
+// log once there is a leader.
 func (n *node) stand() {
 	st := n.Node.Status(n.World.Now)
 	n.place = st
@@ -446,7 +448,7 @@ func isOrder(s monitor.Send) bool {
 	})
 }
 
-// handing is the longest delay for passing a message between two goroutines of the real shell.
+// handing is the longest simulated delay for passing a message between two goroutines of a real sentinel.
 const handing = 200 * time.Microsecond
 
 // request submits a request of the monitor to the Raft node, and passes the result to the callback.

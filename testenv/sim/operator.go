@@ -26,8 +26,9 @@ var operatorFaults = []string{
 // isStep reports whether the named fault is one of the operator's steps.
 func isStep(name string) bool { return slices.Contains(operatorFaults, name) }
 
-// everyOperator is how many of the first entries of operatorFaults happen in every operated fleet. Each fleet is spared
-// half of the remaining entries, which makes any given sequence of a few steps more likely in some fleets.
+// everyOperator is the number of entries at the start of operatorFaults that can happen in every fleet with an
+// operator. Each fleet leaves out half of the remaining entries, so that any given sequence of a few steps is more
+// likely in some fleets.
 const everyOperator = 3
 
 // operate injects a further series of steps and faults. The pauses are longer than between ordinary faults, as an
@@ -36,7 +37,7 @@ func (f *Fleet) operate() {
 	for range 4 + f.Rand.IntN(10) {
 		f.Break(false)
 		if f.Chance(4) {
-			f.Run(time.Microsecond) // No sentinel reads two commands in the same nanosecond.
+			f.Run(time.Microsecond) // Two steps almost at once: a real sentinel never reads two commands in the same nanosecond.
 		} else {
 			f.Run(f.Between(time.Second, 15*time.Second))
 		}
@@ -141,14 +142,14 @@ func (f *Fleet) forceAny(t target) {
 	}
 }
 
-// These delays mirror the real sentinel's shell, which forms a new group when FORCE fails only for lack of a majority.
-// It does so after forcePatience, and retries the FORCE within forceSettle.
+// These delays mirror the real sentinel, which forms a new group when FAILOVER FORCE fails only for lack of a majority.
+// It waits forcePatience before it forms the group, and then retries the FORCE for up to forceSettle.
 const (
 	forcePatience = 2 * time.Second
 	forceSettle   = 3 * time.Second
 )
 
-// force runs FAILOVER FORCE as the real sentinel's shell does. to is the target, or zero for none.
+// force runs FAILOVER FORCE as the real sentinel's command handler does. to is the target, or zero for none.
 func (n *node) force(to ledger.Addr) {
 	f, process := n.fleet, n.mon
 	wish := func(req uint64) monitor.Event {

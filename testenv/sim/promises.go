@@ -8,8 +8,9 @@ import (
 	"valkey/sentinel/ledger"
 )
 
-// promises checks a strict fleet against what its clients were told. It knows the servers' data and crashes, and when
-// an operator has voided the guarantee. It knows nothing of members, pledges or leases.
+// promises checks a strict fleet against the values that its clients have written or read. It knows the servers' data
+// and crashes, and when an operator has voided the guarantee. It knows nothing of strict mode's protocol: in-sync set
+// members, pledges or leases.
 type promises struct {
 	check *checker
 	// storm is set during the fault phase of a strict fleet's run.
@@ -19,24 +20,25 @@ type promises struct {
 	// leastMin is the lowest min-sync-replicas, other than 0, that any server has had.
 	leastMin int
 
-	// made holds the promises by shard and key; see madeBy.
+	// made holds the values that clients have written or read, by shard and key; see madeBy.
 	made map[string]*[keys][]*promise
 
-	// forced holds the number of the first in-sync set of each claim that an operator has forced.
+	// forced holds the number of the first in-sync set after each FORCE by an operator.
 	forced []syncset.Number
-	// voided is the highest of those sets that was issued. What clients were told under a lower set is not guaranteed.
+	// voided is the highest in-sync set that an operator has forced and that was issued. Values that clients got under a
+	// lower set are not guaranteed.
 	voided syncset.Number
 
-	// forcedAt is when the last forced claim was agreed.
+	// forcedAt is when the group last agreed on an operator's FORCE.
 	forcedAt time.Duration
 	// leader is the run id of the primary of the last in-sync set that was issued.
 	leader string
 
 	// acknowledged counts the writes that were acknowledged in strict mode.
 	acknowledged int
-	// writtenAt is when the last such write was acknowledged.
+	// writtenAt is when a write was last acknowledged in strict mode.
 	writtenAt time.Duration
-	// writer is the server that acknowledged it.
+	// writer is the server that acknowledged the last write in strict mode.
 	writer *server
 	// servedAt is when a write was last acknowledged, with strict mode on or off.
 	servedAt time.Duration
@@ -46,11 +48,12 @@ type promises struct {
 	doubtedAt time.Duration
 }
 
-// promise records that a client has written or read a value, which later replies must therefore respect.
+// promise records that a client has written or read a value, so later replies must not go back to an older one.
 type promise struct {
 	value *effect
-	// proof is value itself, or the later in-sync set record under which the client got it. A file that has the value but
-	// lacks that record may lose to a file with a newer set.
+	// proof is the stream entry that must survive to keep this promise: value itself, or the record of the later in-sync
+	// set under which the client got it. A file that has the value but lacks that record may be passed over for a file
+	// with a newer set.
 	proof *effect
 	at    time.Duration
 	// void is set once the value is lost and an exemption has excused that.
@@ -64,12 +67,13 @@ type heldReply struct {
 	value *effect
 	// saw is the server's data when the command ran.
 	saw *effect
-	// owed is, for each key, how many promises had been made when the command ran. The reply must respect those.
+	// owed is, for each key, how many values clients had written or read when the command ran (the length of the key's
+	// list in madeBy). The reply must not be older than those.
 	owed [keys]int
 }
 
-// madeBy returns the promises about the keys of a server's shard, the oldest first. In a fleet of one primary, every
-// server answers for the same keys.
+// madeBy returns, for each key of the shard of s, the values that clients have written or read, oldest first. In a
+// fleet of one primary, all servers share the same lists.
 func (p *promises) madeBy(s *server) *[keys][]*promise {
 	shard := ""
 	if p.check.f.Shape.Primaries > 1 {
@@ -84,7 +88,8 @@ func (p *promises) madeBy(s *server) *[keys][]*promise {
 	return p.made[shard]
 }
 
-// claimed records a claim that the sentinel by has made and the group has agreed.
+// claimed is called when the group has agreed on a claim (the right to issue in-sync sets) that the sentinel by has
+// made. It records whether the claim was forced, and which writes it may have missed.
 func (p *promises) claimed(agreed *ledger.Sync, by *node) {
 	if c := agreed.Claim; c.Forced {
 		p.forced = append(p.forced, c.Number.Next())
@@ -93,19 +98,20 @@ func (p *promises) claimed(agreed *ledger.Sync, by *node) {
 	p.noteMissed(by, agreed)
 }
 
-// issued records an in-sync set that the group has agreed.
+// issued is called for each in-sync set that the group agrees on. One that an operator has forced voids the guarantees
+// given under earlier sets.
 func (p *promises) issued(x syncset.Set) {
 	if slices.Contains(p.forced, x.Number) && x.Number.Above(p.voided) {
 		p.voided = x.Number
 	}
 }
 
-// binds reports whether what clients were told under the in-sync set of e is still guaranteed, that is, no FORCE has
-// voided it.
+// binds reports whether the values that clients got under the in-sync set of e are still guaranteed, that is, no FORCE
+// has voided them.
 func (p *promises) binds(e *effect) bool { return !p.voided.Above(e.set.Number) }
 
-// executed returns the held reply of a command that has just run, with the promises that it must respect if it is ever
-// sent.
+// executed returns the reply of a command that has just run, to be held until it is committed. The reply records which
+// values clients had written or read by then, since it must reflect them if it is ever sent.
 func (p *promises) executed(s *server, key int, write bool) heldReply {
 	r := heldReply{key: key, write: write, value: s.last.values[key], saw: s.last}
 	for k := range keys {
@@ -116,8 +122,9 @@ func (p *promises) executed(s *server, key int, write bool) heldReply {
 	return r
 }
 
-// answered checks a reply as it is sent, and records the promise that it makes. A read must have seen the last value of
-// its key that any client was told of before, and a write must build on those of all keys.
+// answered checks a reply as it is sent, and records its value as one that later replies must respect. A read must have
+// seen the last value of its key that any client has written or read before, and a write must build on those of all
+// keys.
 func (p *promises) answered(s *server, r heldReply) {
 	for k := range keys {
 		p.honoured(s, r, p.madeBy(s)[k][:r.owed[k]])
@@ -142,7 +149,8 @@ func (p *promises) answered(s *server, r heldReply) {
 	p.madeBy(s)[r.key] = append(list, next)
 }
 
-// honoured checks reply r against the latest promise in made that still stands. All of made concern one key.
+// honoured checks that reply r reflects the latest value that a client has written or read and that is still
+// guaranteed. made lists such values for one key.
 func (p *promises) honoured(s *server, r heldReply, made []*promise) {
 	for _, m := range slices.Backward(made) {
 		switch {
@@ -157,7 +165,7 @@ func (p *promises) honoured(s *server, r heldReply, made []*promise) {
 			p.check.failUnless(nothingLost, strictOff, "%s lacks the value of %.3f", s.addr(), m.at.Seconds())
 			m.void = true
 			continue
-		case apart(m.proof, r.saw): // The promise still stands for the servers that have the value.
+		case apart(m.proof, r.saw): // The history has forked. The servers that have the value must still respect it.
 			p.check.failUnless(freshValues, forked, "%s lacks the value of %.3f", s.addr(), m.at.Seconds())
 		case !m.proof.excused && !r.write:
 			p.check.fail(freshValues, "%s answers a read without the value of %.3f", s.addr(), m.at.Seconds())
@@ -176,8 +184,8 @@ func (p *promises) honoured(s *server, r heldReply, made []*promise) {
 	}
 }
 
-// restarted records which effects s has lost in a restart. hidesLoss means that its data id does not reveal the loss,
-// as with a restored folder.
+// restarted records which commands of the replication stream s has lost in a restart. hidesLoss means that the id of
+// its data does not reveal the loss, as with a restored folder.
 func (p *promises) restarted(s *server, hidesLoss bool) {
 	kept := map[*effect]bool{}
 	for e := s.last; e != nil; e = e.prev {

@@ -7,7 +7,7 @@ import (
 	"valkey/sentinel/monitor"
 )
 
-// rehearsalTakes is how long a rehearsal's connection lasts if the server answers.
+// rehearsalTakes is how long the test connection of a failover rehearsal lasts if the server answers.
 const rehearsalTakes = 2 * time.Millisecond
 
 // rehearse simulates the test connection that a sentinel makes to a server in a failover rehearsal. Like stock servers,

@@ -21,12 +21,12 @@ type data struct {
 	origin string
 	// size counts the bytes written since the origin.
 	size uint64
-	// sum is a checksum of those bytes.
+	// sum is a checksum of all bytes written since the origin.
 	sum uint64
-	// last is the last effect in the data; it is used only in strict fleets.
+	// last is the last replicated command in the data, and links to all earlier ones. It is used only in strict fleets.
 	last *effect
 
-	// salvaged holds earlier effects that were loaded without their replication position.
+	// salvaged holds earlier writes that were loaded without their replication position, as from a damaged file.
 	salvaged *salvage
 }
 
@@ -401,7 +401,8 @@ func (s *server) promote() {
 	if s.primary == "" {
 		return
 	}
-	// An order that arrives within a millisecond of the primary's death was sent before it, so unread bytes do not count.
+	// A promotion that arrives within a millisecond of the primary's death was sent before that death, so the sentinel is
+	// not to blame for unread bytes.
 	s.cut = 0
 	if s.linkUp && s.orphaned() && s.w.Now-s.n.endpoints[s.primary].(*server).endedAt > time.Millisecond {
 		s.cut, _ = s.reader.Behind()

@@ -49,8 +49,8 @@ const (
 	staysOpen     rule = "stays-open"
 )
 
-// fail records a violation of r, unless the run has failed already or r does not apply. A violation in the neighbour
-// fails the main fleet's run.
+// fail records a violation of r, unless the run has failed already or r does not apply. A violation in the neighbouring
+// fleet, if there is one, fails the main fleet's run.
 func (c *checker) fail(r rule, format string, args ...any) {
 	switch {
 	case c.f.site != 0:

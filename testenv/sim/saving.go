@@ -21,9 +21,9 @@ type saving struct {
 	saved snapshot
 
 	making snapshot
-	// busy is set while the snapshot in making is in progress.
+	// busy is set while a snapshot is being written; the field making holds its content.
 	busy bool
-	// ends is when that snapshot will be complete.
+	// ends is when the snapshot in progress will be complete.
 	ends time.Duration
 	// copying is the full sync that the snapshot is for, or nil for a plain save.
 	copying *primary.Copy

@@ -369,8 +369,8 @@ func TestStorm(t *testing.T) {
 	}
 }
 
-// TestSurvivorOfASwitchoverIsFound checks that a sentinel still sends hellos after its group has lost its majority in
-// mid-failover.
+// TestSurvivorOfASwitchoverIsFound checks that a sentinel still sends hellos, so that a new sentinel can find it, after
+// its group has lost its majority in the middle of a coordinated failover.
 func TestSurvivorOfASwitchoverIsFound(t *testing.T) {
 	f := small(t, 1)
 	survivor, newcomer := f.Nodes[0], f.Nodes[1]

@@ -48,7 +48,7 @@ type server struct {
 	// unplaced is the Unix time at which the file loaded at startup was saved, if that file had no replication id and
 	// there has been no full sync since. Otherwise it is 0.
 	unplaced int64
-	// sizes holds the data size at the last two multiples of infoAge, the older first.
+	// sizes holds the data size as sampled once per infoAge: the last two samples, the older first.
 	sizes [2]uint64
 	// loaded is the data size at startup.
 	loaded uint64
@@ -70,7 +70,8 @@ type server struct {
 
 	// follower is the primary's record of this replica, for the current connection.
 	follower *primary.Follower
-	// from is the history of the primary process at the other end of the connection, or nil without a connection.
+	// from is the replication history of the primary process that this replica is connected to, or nil without a
+	// connection.
 	from *repl.History
 	// reader reads the primary's stream, from the offset of the full sync or partial resync.
 	reader *repl.Reader
@@ -91,12 +92,12 @@ type server struct {
 
 	// lent is set while a replica of the neighbour fleet has this address.
 	lent bool
-	// reused is set if the address has ever been lent.
+	// reused is set if a replica of the neighbour fleet has ever had this address.
 	reused bool
 	// logs means that the server has an append-only file.
 	logs bool
-	// aware means that the server acts like ours rather than a stock one; in particular, it refuses orders of an older
-	// epoch.
+	// aware means that the server acts like ours rather than a stock one; in particular, it refuses a sentinel's role
+	// change that carries an older epoch.
 	aware bool
 	// roleEpoch is the highest epoch of any order that the server has obeyed.
 	roleEpoch uint64

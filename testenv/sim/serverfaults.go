@@ -99,7 +99,7 @@ func (f *Fleet) reuse(t target) {
 	}
 }
 
-// foreignPrimary is the address of the primary that a server follows after estrange.
+// foreignPrimary is the address of another fleet's primary, which [server.estrange] makes a server follow.
 const foreignPrimary = "10.44.0.1:6379"
 
 // estrange turns s into a replica of another fleet, with the largest offset.
@@ -161,7 +161,7 @@ func (f *Fleet) hangReplica(t target) {
 	wait = func() {
 		switch now := f.primaryOf(t); {
 		case f.Shape.MinSync > 0 && !f.check.promises.storm:
-			// Give up, so that this fault does not overlap with the strict fleet's lastFault.
+			// The fault phase is over. Give up, so that this fault does not overlap with the one that lastFault injects.
 		case now == p:
 			f.After(moment, wait)
 		case now != t.s:
@@ -190,7 +190,8 @@ func (f *Fleet) excludeAll(t target) {
 	f.killServer(p, f.Shape.DownAfter+4*t.away, withAll)
 }
 
-// detach is an operator's REPLICAOF NO ONE. Stream bytes that it discards are not blamed on the sentinels.
+// detach is an operator's REPLICAOF NO ONE. If s thereby drops unread bytes of the replication stream, the checks do
+// not blame the sentinels.
 func (f *Fleet) detach(s *server) {
 	f.Logf("%s follows nobody, says an operator", s.addr())
 	s.promote()

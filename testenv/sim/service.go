@@ -30,7 +30,7 @@ func (c *checker) serves() {
 		*was = service{servers, sentinels, f.Now}
 	}
 	if c.control.excuse(name(0)) == heldBack && c.denied != heldBack {
-		was.since = f.Now // A failover may only begin when the pause ends.
+		was.since = f.Now // No failover can begin before the pause ends, so count from then.
 	}
 	if f.Now-was.since > f.Shape.DownAfter+serviceMax {
 		c.failUnless(keepsServing, c.control.excuse(name(0)), "%s and %d other servers could have served since %.3f",
@@ -52,9 +52,9 @@ func (f *Fleet) ableSentinels() []*node {
 	return running
 }
 
-// ableServers returns the servers that could form an in-sync set, or nil. All sentinels must know and reach them, they
-// must reach each other, and one must be in sync. Every other server must be out of all sentinels' reach, or be the
-// last primary and reach none of them.
+// ableServers returns the servers that could form an in-sync set, or nil. All the given sentinels must know and reach
+// these servers, the servers must reach each other, and one must be in sync. Every other server must be out of all
+// those sentinels' reach, or be the last primary and reach none of these servers.
 func (f *Fleet) ableServers(sentinels []*node) (able []*server) {
 	for _, s := range f.Servers {
 		reaches := func(n *node) bool { return f.reaches(n, s) }

@@ -30,22 +30,22 @@ func (v verb) writes() bool { return v != verbRead && v != verbSelect }
 
 // run is one execution of a request, on any server.
 type run struct {
-	// number is the index in keptSessions.runs, and so grows along every history.
+	// number is the index in keptSessions.runs, so a later execution always has a higher number.
 	number int
 	client int
 	index  int
 	// setting is the session's setting (see verbSelect) at the time of the run.
 	setting int
-	// before is the last write of any kept session in the data that the request ran on.
+	// before is the latest write by any session in the data that the request ran on.
 	before *run
 
-	// effect and listed matter only for a write.
+	// effect is the request's command in the replication stream. Like listed, it matters only for a write.
 	effect *effect
 	// listed is the length of the list after the write.
 	listed int
 }
 
-// lastRun returns the last write of a kept session in the data up to e, or nil.
+// lastRun returns the execution behind the latest write by a front port's client in the data up to e, or nil.
 func (e *effect) lastRun() *run {
 	if e == nil {
 		return nil
@@ -75,7 +75,7 @@ type request struct {
 type keptClient struct {
 	k  *keptSessions
 	id int
-	// firstRun is a lower bound for the numbers of this client's runs.
+	// firstRun is a lower bound for the indexes of this client's executions in keptSessions.runs.
 	firstRun int
 	sent     int
 	setting  int
@@ -85,7 +85,7 @@ type keptClient struct {
 
 	// wrote is the client's last write, according to the replies so far.
 	wrote *run
-	// saw is the last write by any client that those replies have shown.
+	// saw is the latest write, by any client, that this client's replies have shown.
 	saw        *run
 	answeredAt time.Duration
 }
@@ -135,9 +135,10 @@ func (c *keptClient) receive(output []byte) {
 	}
 }
 
-// judge returns what is wrong with the next reply, which names the run number, or "" if nothing is. The run must be of
-// the next request, on data that has each of the client's earlier writes once and none of its later ones. An answered
-// write counts only as the very run that was answered, so each reply also proves that the earlier writes have survived.
+// judge returns what is wrong with the next reply, or "" if nothing is. The reply is number, the index of an execution
+// in keptSessions.runs. That execution must be of the client's next request, on data that has each of the client's
+// earlier writes once and none of its later ones. An answered write counts only if the data has the very execution that
+// was answered, so each reply also proves that the earlier writes have survived.
 func (c *keptClient) judge(number int) (why string) {
 	quiet := slices.IndexFunc(c.pending, func(r request) bool { return r.verb != verbQuiet })
 	if quiet < 0 || number >= len(c.k.runs) {
@@ -192,33 +193,38 @@ func (c *keptClient) crashed() {
 	}
 }
 
-// closed checks stays-open when the front port closes the client's connection: only an exemption can allow that.
+// closed is called when the front port closes the client's connection. That fails the stays-open check, unless excuse
+// is an exemption that allows it.
 func (c *keptClient) closed(excuse exemption) {
 	c.k.f.Logf("client %d is closed: %s", c.id, excuse)
 	c.k.seen[sessionClosed]++
 	c.k.f.check.failUnless(staysOpen, excuse, "client %d is closed", c.id)
 }
 
-// footing records the true state when a server sent a checkpoint: its tenure, and the last committed effect. It travels
-// with the checkpoint for the checker's use; the modelled product does not base decisions on it.
+// footing records the true state when a server sent a checkpoint: its tenure (its period as the primary), and the last
+// committed command. It travels with the checkpoint for the checker's use; the modelled product does not base decisions
+// on it.
 type footing struct {
 	tenure    uint64
 	committed *effect
-	// limited means that the session's trail keeps only limitedOutput bytes of output.
+	// limited means that the server keeps only limitedOutput bytes of the session's output for replay.
 	limited bool
 }
 
-// lineage is the checker's record of which receipts a process should have. It is derived from the simulation's events,
-// not from the process's receipt table.
+// lineage is the checker's own account of which receipts (records that a session request has run) a process should
+// have. It is derived from the simulation's events, not from the process's receipt table.
 type lineage struct {
-	// tenures lists the primaries' tenures that the process has followed without a break, oldest first.
+	// tenures lists the primaries' tenures (the parts of the replication stream that each produced) that the process has
+	// followed without a break, oldest first.
 	tenures   []followed
 	committed *effect
-	// expired is the offset at which the write of the last expired receipt of those tenures ends.
+	// expired is the replication offset up to which receipts (records that a request has run) from these tenures have
+	// expired: the end of the write whose receipt expired last.
 	expired int64
 }
 
-// followed identifies a primary's tenure, and the offset until which a process has received its receipt messages.
+// followed identifies a primary's tenure (its part of the replication stream), and the offset up to which a process has
+// received that primary's receipts.
 type followed struct {
 	id    uint64
 	until int64
@@ -228,7 +234,8 @@ type followed struct {
 // constant, since it is there to check that.
 const outlasted = 16
 
-// excuse returns the exemption, if any, for a primary that cannot tell what a session did after the given checkpoint.
+// excuse returns the exemption, if any, that allows this primary to refuse a session because it cannot tell which of
+// the session's requests ran after the checkpoint at.
 func (h *host) excuse(at footing) exemption {
 	tenures := h.line.tenures
 	i := slices.IndexFunc(tenures, func(t followed) bool { return t.id == at.tenure })
@@ -247,8 +254,8 @@ func (h *host) excuse(at footing) exemption {
 	return noExemption
 }
 
-// classify returns the kinds of recovery that found represents, to be counted if it reaches the client. inPlace means
-// that this server still had the session.
+// classify returns the kinds of session recovery that the lookup result found represents. They are counted only if the
+// result reaches the client. inPlace means that this server still had the session.
 func (h *host) classify(conn *keptConn, found receipts.Finding, inPlace bool) (kinds []sessionEvent) {
 	g, tenures := &conn.greeting, h.line.tenures
 	note := func(kind sessionEvent, applies bool) {

@@ -9,7 +9,8 @@ import (
 	"valkey/frontend/keep"
 )
 
-// frontPort keeps one client's session. It runs on a sentinel's machine, and follows that sentinel's answers.
+// frontPort models the proxy that carries one client's session across failovers. It runs on a sentinel's machine, and
+// connects to the primary that this sentinel names.
 type frontPort struct {
 	k        *keptSessions
 	sentinel *node
@@ -29,19 +30,20 @@ type frontSession struct {
 	client *keptClient
 	// conn is the connection to a server, or nil while there is none.
 	conn *keptConn
-	// input holds the requests after the last checkpoint, which may have to be sent again.
+	// input holds the requests that the server's last checkpoint does not include. They may have to be sent again.
 	input []byte
 
 	// The next four fields come from the last checkpoint of an earlier connection.
 	state []byte
-	// recovery is nil unless that checkpoint was an anchor.
+	// recovery asks a new primary which requests have run. It is nil unless the earlier connection's last checkpoint was
+	// an anchor: one from which the session can survive a crash.
 	recovery *keep.Recovery
 	ticket   keep.Ticket
 	footing  footing
-	// answers counts how often servers have answered the recovery request.
+	// answers counts how often servers have answered the front port's question of which requests have run (recovery).
 	answers int
 
-	// once is how many bytes of input have been outstanding during one crash, and twice how many during two.
+	// once and twice count the bytes of input that have stayed outstanding through one server crash and through two.
 	once, twice int
 }
 
@@ -64,7 +66,8 @@ type keptConn struct {
 	excuse exemption
 	events []sessionEvent
 	down   []byte
-	// footings has one entry for each anchor, and a last one for a hand-over.
+	// footings holds the checker's record of the server's true state at each checkpoint sent: one for each anchor
+	// (checkpoint that survives a crash), and a last one for a hand-over.
 	footings []footing
 	// closed is set once the server has closed the connection.
 	closed bool
@@ -72,9 +75,10 @@ type keptConn struct {
 	decoder keep.Decoder
 	// held is the output that has not been passed on to the client yet.
 	held []byte
-	// taken is the position in this connection's request stream at which the port's input begins.
+	// taken is the position in this connection's request stream at which the front port's buffered input
+	// (frontSession.input) begins.
 	taken uint64
-	// sent is how many bytes of that input have been sent.
+	// sent is how many bytes of the front port's input have been sent on this connection.
 	sent int
 }
 
@@ -133,7 +137,7 @@ func (p *frontPort) suffer() {
 		p.cutTill = f.Now + f.Between(0, 8*time.Second)
 	case n == 1:
 		p.slowTill = f.Now + f.Between(0, 4*time.Second)
-	case n == 2: // The client leaves, and nothing releases its receipts.
+	case n == 2: // The client leaves, and its receipts are left to expire.
 		p.accept()
 	case p.conn == nil:
 	case n < 10, n < 100 && !p.conn.decoder.HasCheckpoint:
@@ -177,8 +181,9 @@ func (p *frontPort) read() {
 	}
 }
 
-// decode passes the output before the last anchor on to the client, and drops the input before that anchor. Until a
-// connection's first checkpoint arrives, the previous connection's checkpoint stays in force.
+// decode processes a piece of the server's frames. It passes the output up to the last anchor (committed checkpoint) on
+// to the client, and drops the input up to there. Until a connection's first checkpoint arrives, the previous
+// connection's checkpoint stays in force.
 func (p *frontPort) decode(piece []byte) {
 	c := p.conn
 	d, isFirst := &c.decoder, !c.decoder.HasCheckpoint
@@ -218,7 +223,8 @@ func (p *frontPort) drop(n int) {
 	p.once, p.twice = max(p.once-n, 0), max(p.twice-n, 0)
 }
 
-// leave ends the connection, and keeps its last checkpoint.
+// leave abandons the connection to the server, and saves the last checkpoint that came on it, from which the session
+// will resume.
 func (p *frontPort) leave() {
 	c := p.conn
 	p.conn, c.abandoned = nil, true

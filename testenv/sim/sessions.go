@@ -6,8 +6,9 @@ import (
 	"valkey/server/sessions/receipts"
 )
 
-// Kept sessions in a strict fleet (docs/adr/0025-receipts.md; package server/sessions defines the terms). Trails,
-// receipt tables, messages and decoders are the real code. The shells around them are modelled: the front port in
+// This file simulates kept sessions in a strict fleet: client connections that a front port (a proxy) carries across
+// failovers. See docs/adr/0025-receipts.md; package server/sessions defines the terms. The pure parts (trails, receipt
+// tables, messages and decoders) are the real code. The I/O code around them is modelled: the front port in
 // sessionfront.go, the primary in sessionserver.go, and the delivery of receipts to replicas in sessiontable.go.
 // sessioncheck.go has the clients, which check their replies.
 
@@ -22,25 +23,27 @@ type keptSessions struct {
 	clients int
 	// runs lists every execution of a request. A reply is an index into it.
 	runs []*run
-	// written is the offset at which the last write under each ticket ends.
+	// written holds, by session ticket (a session's secret id), the replication offset at which the session's last write
+	// ends.
 	written map[receipts.Key]int64
 
 	// mixed means that some processes act as an older release without receipts.
 	mixed bool
 	// haste is the factor by which the receipt tables' clocks run fast, so that receipts expire within a run.
 	haste int64
-	// calm stops the front ports' own faults.
+	// calm stops the injection of front port faults.
 	calm bool
 
 	// resting stops the clients from sending.
 	resting bool
-	// unlimited keeps any session from getting the tiny output limit limitedOutput.
+	// unlimited keeps every session from being given the tiny output limit, limitedOutput.
 	unlimited bool
 
 	seen map[sessionEvent]int
 }
 
-// sessionEvent is a situation that runs are counted for. If one never occurred, the checks would not be testing it.
+// sessionEvent is a situation in the life of a kept session. The simulation counts each kind, because the checks prove
+// nothing about one that never occurs.
 type sessionEvent string
 
 const (
@@ -79,7 +82,7 @@ func newKeptSessions(f *Fleet) *keptSessions {
 	return k
 }
 
-// host returns the session shell of the current process of s, creating it if needed.
+// host returns the model of session handling for the current process of s, creating it if needed.
 func (k *keptSessions) host(s *server) *host {
 	h := k.hosts[s.strict]
 	if h == nil {
@@ -89,7 +92,7 @@ func (k *keptSessions) host(s *server) *host {
 	return h
 }
 
-// nowMs returns the time for the receipt tables, sped up by haste.
+// nowMs returns the time by which receipts expire. It runs k.haste times as fast as virtual time.
 func (k *keptSessions) nowMs() int64 { return k.f.Now.Milliseconds() * k.haste }
 
 // moment runs one tick: a batch on each responsive server, and a turn of each front port.
@@ -115,7 +118,8 @@ func (k *keptSessions) some(n int) int {
 	return n
 }
 
-// rest stops the clients from sending, because the deadlines in lastFault allow for only one writer on a slow link.
+// rest stops the sessions' clients from sending. The deadlines in [Fleet.lastFault] would be too short if more than one
+// client wrote over a slow link.
 func (k *keptSessions) rest() {
 	if k != nil {
 		k.resting = true

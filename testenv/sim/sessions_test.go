@@ -40,8 +40,9 @@ func (f *Fleet) deposePrimary() {
 	f.Until(away, func() bool { return f.primary() != old })
 }
 
-// TestFailoversAreOnlyPauses checks that failovers close no kept session; only two-crashes is exempt. Some front ports
-// miss a primary's whole tenure, and every kind of recovery has to occur.
+// TestFailoversAreOnlyPauses checks that failovers close no session that a front port keeps, except under the exemption
+// two-crashes. Some front ports are cut off for as long as one primary lasts, and every kind of session recovery has to
+// occur.
 func TestFailoversAreOnlyPauses(t *testing.T) {
 	f := begin(t, Shape{
 		Seed: *first, Sentinels: 3, Primaries: 1, Replicas: 3, Quorum: 2, DownAfter: 300 * time.Millisecond,

@@ -13,7 +13,8 @@ import (
 	"valkey/server/sessions/receipts"
 )
 
-// host models one server process's handling of kept sessions: the shell around its trails and its receipt table.
+// host models one server process's handling of kept sessions. It stands in for the I/O code around the real logic that
+// records which requests have run (receipts.Trail and receipts.Table).
 type host struct {
 	k       *keptSessions
 	s       *server
@@ -24,7 +25,7 @@ type host struct {
 	table   receipts.Table
 	line    lineage
 	message receipts.Message
-	// published is the replication offset at which message was begun.
+	// published is the replication offset at which the pending message of receipts was begun.
 	published int64
 	feed      feed
 
@@ -37,7 +38,7 @@ type covered struct {
 	conn   *keptConn
 	ticket keep.Ticket
 	trail  receipts.Trail
-	// limit is how many bytes of unconfirmed output the trail keeps.
+	// limit is the most bytes of output that trail keeps for replay until the front port confirms them.
 	limit   uint64
 	client  int
 	setting int
@@ -48,7 +49,8 @@ type covered struct {
 	taken uint64
 	// blocked is a pop that has been taken from input and is waiting for an element, or nil.
 	blocked []byte
-	// moved is set if the session has made progress since its last cut.
+	// moved is set if the session has made progress since its last cut, a point between requests that can become a
+	// checkpoint.
 	moved bool
 
 	unsent resp.Writer
@@ -61,7 +63,8 @@ type barred struct {
 	offset int64
 }
 
-// limitedOutput is the output limit, in bytes, of the few trails that are meant to exceed their limit.
+// limitedOutput is a tiny limit, in bytes, on the output kept for replay. A few sessions get it, so that they exceed
+// their limit.
 const limitedOutput = 8
 
 func (h *host) hasEnded() bool { return !h.s.up || h.s.strict != h.process }
@@ -91,8 +94,8 @@ func (h *host) moment() {
 	}
 }
 
-// refuseArrivals turns away new connections on a server that makes no receipts. A primary refuses a recovery as
-// unproven, which closes that session.
+// refuseArrivals turns away new connections on a server that keeps no receipts (records of which session requests have
+// run). A primary refuses to recover a session with keep.ErrUnproven, which closes that session.
 func (h *host) refuseArrivals() {
 	for _, c := range h.arrivals {
 		c.refusal = keep.ErrNotPrimary
@@ -103,8 +106,8 @@ func (h *host) refuseArrivals() {
 	h.arrivals = nil
 }
 
-// leaveStrictMode deactivates the receipt table. Requests that have arrived still run, without receipts, and then the
-// connections close.
+// leaveStrictMode stops recording which session requests have run (receipts). Requests that have already arrived still
+// run, unrecorded, and then the connections close.
 func (h *host) leaveStrictMode() {
 	if !h.table.Active() {
 		return
@@ -126,7 +129,8 @@ func (h *host) endSessions() {
 	h.sessions = nil
 }
 
-// batch runs one event loop round of a strict primary: receive, execute, publish receipts, and release replies.
+// batch runs one event loop iteration of a strict primary: it reads requests, executes them, sends the replicas the
+// receipts (records of which requests have run), and releases the replies that are committed.
 func (h *host) batch() {
 	f := h.k.f
 	for _, c := range h.sessions {
@@ -150,7 +154,8 @@ func (h *host) batch() {
 	}
 }
 
-// keeps reports whether a session is live. The table asks that only about receipts that are old enough to expire.
+// keeps reports whether the session with this key is still connected. The receipt table calls it only for receipts that
+// are old enough to expire, so a false result means that they expire.
 func (h *host) keeps(key receipts.Key) bool {
 	isLive := slices.ContainsFunc(h.sessions, func(c *covered) bool { return receipts.Key(c.ticket) == key })
 	if !isLive {
@@ -198,7 +203,9 @@ func (h *host) admit(conn *keptConn) bool {
 			conn.refusal, conn.excuse = keep.ErrUnproven, h.excuse(g.footing)
 			return true
 		}
-	} else if !h.s.last.has(g.footing.committed) { // A hand-over asks for no proof, so the client would see the loss.
+	} else if !h.s.last.has(g.footing.committed) {
+		// Resuming after a hand-over involves no proof that the data is complete, so without this refusal the client would
+		// see the loss.
 		conn.refusal, conn.excuse = keep.ErrClosed, pointLacking
 		return true
 	}
@@ -222,8 +229,9 @@ func (h *host) admit(conn *keptConn) bool {
 	return true
 }
 
-// recover ends the session's earlier instance on this server, if any, and looks up what it has run. It publishes
-// pending receipts first, since the session may have run in the current batch.
+// recover ends the session's earlier instance on this server, if any, and looks up which of its requests have run. It
+// first adds the pending receipts (records of executed requests) to the table, since the session may have run in the
+// current batch.
 func (h *host) recover(conn *keptConn) (found receipts.Finding, proven bool) {
 	q, before := conn.greeting.recovery, len(h.sessions)
 	h.sessions = slices.DeleteFunc(h.sessions, func(c *covered) bool { return c.ticket == q.Ticket })
@@ -300,7 +308,8 @@ func (h *host) run(c *covered, v verb, index int) {
 	}
 }
 
-// release sends the output that the barrier lets pass, and an anchor if one is due.
+// release sends the session's output whose writes are committed, and an anchor (a checkpoint that survives a crash) if
+// one is due.
 func (h *host) release(c *covered) {
 	conn, committed := c.conn, h.committed()
 	if c.moved {
@@ -328,8 +337,8 @@ func (h *host) release(c *covered) {
 	}
 }
 
-// checkpoint sends a checkpoint to the front port, preceded by the cut's session state if that has changed, and by its
-// blocked request if it has one.
+// checkpoint sends a checkpoint to the front port. Ahead of it go the session's state at that point (cut.State), if it
+// has changed, and the blocked request, if there is one.
 func (h *host) checkpoint(c *covered, checkpoint keep.Checkpoint, cut receipts.Cut) {
 	conn := c.conn
 	if cut.State != c.sentState {

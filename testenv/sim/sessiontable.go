@@ -9,33 +9,36 @@ import (
 	"valkey/server/sessions/receipts"
 )
 
-// How a process's receipt table follows changes of its role, its data and its primary.
+// This file simulates how a server's receipt table (its record of which session requests have run) follows changes of
+// the server's role, data and primary.
 
-// feed is the side channel of a replica's link, which carries receipt messages beside the replication stream.
+// feed is the side channel of a replica's link. Beside the replication stream, it carries receipts: records of which
+// session requests have run.
 type feed struct {
-	// reader identifies the link: the feed is valid while the replica still has this reader.
+	// reader identifies the replication link. The feed of receipts is valid only while the replica still has this reader.
 	reader *repl.Reader
 	queue  []letter
 	// copied is set once the feed has delivered a copy of the primary's receipt table.
 	copied bool
-	// foreign is set if part of the stream has arrived before any such copy.
+	// foreign is set if part of the replication stream has arrived before any copy of the primary's receipt table.
 	foreign bool
 }
 
-// letter is a receipt message on its way to a replica.
+// letter is a message with receipts (records of which session requests have run) on its way to a replica.
 type letter struct {
 	bytes []byte
-	// before is the offset that the replica's stream must not pass until the message has arrived. It may arrive much
-	// earlier.
+	// before is the offset that the replica may not read past in the replication stream until this message has arrived.
+	// The message may arrive much earlier.
 	before int64
 	isCopy bool
 	line   lineage
 }
 
-// reset deactivates the receipt table, and forgets the lineage.
+// reset deactivates the process's receipt table, and clears the checker's record of which receipts the process should
+// have.
 func (h *host) reset() { h.table, h.line = receipts.Table{}, lineage{} }
 
-// lead begins this server's tenure in the receipt table, at its current offset.
+// lead records in the receipt table that this server's time as primary begins at its current offset.
 func (h *host) lead() {
 	if !h.s.last.has(h.line.committed) {
 		h.line = lineage{}
@@ -45,15 +48,16 @@ func (h *host) lead() {
 	h.line.tenures = append(slices.Clip(h.line.tenures), followed{id, math.MaxInt64})
 }
 
-// activate makes a primary start producing receipts, and sends its replicas a copy of the table.
+// activate makes a primary start producing receipts (records of which session requests have run), and sends its
+// replicas a copy of its receipt table.
 func (h *host) activate() {
 	h.lead()
 	h.table.Copy(&h.message)
 	h.publish(true)
 }
 
-// publish completes the current receipt message, applies it, and queues it for the replicas. They get it before
-// anything that was added to the stream since the previous message.
+// publish completes the pending message of receipts, applies it to this server's table, and queues it for the replicas.
+// They get it before anything that was added to the replication stream since the previous message.
 func (h *host) publish(isCopy bool) {
 	if committed := h.committed(); h.table.Active() && committed > 0 {
 		h.message.Commit(committed)
@@ -70,7 +74,7 @@ func (h *host) publish(isCopy bool) {
 	h.published = h.s.history.Offset()
 }
 
-// upTo returns the last effect in e's history that ends at or before offset, or nil.
+// upTo returns the last command in e's history that ends at or before the replication offset, or nil.
 func (e *effect) upTo(offset int64) *effect {
 	for e != nil && e.end > offset {
 		e = e.prev
@@ -86,7 +90,7 @@ func (h *host) apply(message []byte) {
 
 func (h *host) isFed() bool { return h.s.linkUp && h.feed.reader == h.s.reader }
 
-// deliver applies the next n receipt messages of the feed.
+// deliver applies the next n queued messages from the primary to this replica's receipt table.
 func (h *host) deliver(n int) {
 	for _, l := range h.feed.queue[:n] {
 		h.apply(l.bytes)
@@ -96,8 +100,8 @@ func (h *host) deliver(n int) {
 	h.feed.queue = h.feed.queue[n:]
 }
 
-// linked is called when the replication stream to s begins. Only a primary sends a copy of its receipt table, since
-// replicas do not forward receipt messages.
+// linked is called when the replication stream to s begins. The source sends s a copy of its receipts (records of which
+// session requests have run) only if it is a primary, since replicas do not forward receipts.
 func (k *keptSessions) linked(s *server) {
 	if k == nil {
 		return
@@ -111,8 +115,8 @@ func (k *keptSessions) linked(s *server) {
 	}
 }
 
-// reads is called before replica s applies the stream up to the effect next. It delivers the receipt messages that must
-// come first.
+// reads is called before replica s applies the replication stream up to the command next. It delivers the messages with
+// receipts that must arrive before that command.
 func (k *keptSessions) reads(s *server, next *effect) {
 	if k == nil {
 		return
@@ -125,7 +129,7 @@ func (k *keptSessions) reads(s *server, next *effect) {
 	case h.feed.copied || !h.table.Active():
 	case next.written > s.history.Offset():
 		h.reset()
-	case !h.feed.foreign: // Probes and set records must not be mistaken for writes whose receipts came early.
+	case !h.feed.foreign: // Stream entries that are not writes must not be mistaken for writes whose receipts came early.
 		h.feed.foreign = true
 		h.line.tenures = slices.Clone(h.line.tenures)
 		last := &h.line.tenures[len(h.line.tenures)-1]
@@ -144,7 +148,7 @@ func (k *keptSessions) replaced(s *server) {
 	}
 }
 
-// promoted is called after replica s has been promoted.
+// promoted is called after replica s has been promoted. If s keeps a receipt table, its tenure as primary begins there.
 func (k *keptSessions) promoted(s *server) {
 	if k != nil && k.host(s).table.Active() {
 		k.host(s).lead()

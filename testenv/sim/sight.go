@@ -12,7 +12,7 @@ import (
 
 // sight records what the network has allowed a sentinel to see of one server.
 type sight struct {
-	// last is when the server was last reachable, or the sentinel was last not running.
+	// last is the latest time at which the sentinel could reach the server, or was itself not running.
 	last time.Duration
 	// since is the time from which the server has been reachable and has refused nothing.
 	since time.Duration

@@ -44,7 +44,7 @@ func loseFirstSite(t *testing.T, seed uint64) *Fleet {
 }
 
 // TestReturningSiteDoesNotUndoForce checks that the primary chosen by FORCE stays when the lost site returns, although
-// that site boots in isolation and makes the later claim.
+// that site boots in isolation and its sentinels are the last to claim the right to issue in-sync sets.
 func TestReturningSiteDoesNotUndoForce(t *testing.T) {
 	for seed := range uint64(3) {
 		files := [][firstSite]restart{

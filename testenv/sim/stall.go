@@ -15,7 +15,7 @@ type stalling struct{ by, name string }
 type stall struct {
 	primary *server
 	since   time.Duration
-	// owed is how much of the period no exemption has covered.
+	// owed is how much of the period counts against the sentinels, because no exemption applied.
 	owed time.Duration
 	// excuse is the last exemption that applied.
 	excuse exemption
@@ -103,8 +103,8 @@ func (c *checker) unpromotable(n *node, name string, candidates []*server) exemp
 // formingMax is how long sentinels wait for more peers before they form a group with fewer members than expected.
 const formingMax = 6 * time.Second
 
-// undecidable returns the exemption that applies if the sentinels in n's reach could elect a stock leader, but cannot
-// make a group decision.
+// undecidable returns the exemption that applies if the sentinels in n's reach would be enough for stock Sentinel's
+// leader election, but not for a decision of our Raft group.
 func (c *checker) undecidable(n *node, s *stall) exemption {
 	f, reached := c.f, []*node{}
 	for _, o := range f.Nodes {
@@ -130,8 +130,8 @@ func (c *checker) undecidable(n *node, s *stall) exemption {
 	}
 }
 
-// acquainted returns the smallest number of the sentinels in among that are known to n, or to any sentinel that n
-// knows. Each sentinel counts itself.
+// acquainted counts how many of the sentinels in among are known to n, and to each of them that n knows. It returns the
+// lowest of these counts. Each sentinel counts itself.
 func (n *node) acquainted(among []*node) int {
 	metBy := func(o *node) []*node {
 		return slices.DeleteFunc(slices.Clone(among), func(x *node) bool {

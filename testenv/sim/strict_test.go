@@ -45,12 +45,12 @@ func TestFormerPrimaryKnowsWhileItIsNamed(t *testing.T) {
 	}
 }
 
-// TestNeighboursSetIsNotClaimed checks that the group does not claim the neighbour's in-sync set when one of its
-// members turns up at a known address and is told to follow this fleet.
+// TestNeighboursSetIsNotClaimed lets a member of another fleet's in-sync set turn up at a known address, and tells it
+// to follow this fleet's primary. This fleet's sentinels must not take over the other fleet's in-sync set.
 func TestNeighboursSetIsNotClaimed(t *testing.T) {
 	f := smallStrict(t, true)
 	s, theirs := f.Servers[2], f.other.Servers[0]
-	// This makes the neighbour's sets the newer ones.
+	// This makes the neighbour fleet's in-sync sets newer than this fleet's.
 	theirs.strict.rules.Pledge(syncset.Number{Round: 1 << 50}, theirs.last.place())
 	// With PUBLISH refused, no hello shows that other sentinels watch the server.
 	s.refusedWord = "PUBLISH"
@@ -61,7 +61,7 @@ func TestNeighboursSetIsNotClaimed(t *testing.T) {
 		t.Fatalf("%s\n%s has not joined the neighbour's set", f.Story(), s.addr())
 	}
 	for _, n := range f.other.Nodes {
-		n.kill() // Otherwise they take the server back before this fleet's sentinels have seen it.
+		n.kill() // Or they would take s back before our sentinels see it.
 	}
 	before, own := theirs.last.set.Number.Claim(), f.primary().last.set.Number.Claim()
 	s.follow(f.primary().addr())
@@ -106,11 +106,11 @@ func (f *Fleet) logSets() {
 	}
 }
 
-// TestNeighboursReplicaIsNotTakenForTheMember gives a member's address to a replica of the neighbour. The sentinels
-// must not mistake it for that member, whose last report they still have.
+// TestNeighboursReplicaIsNotTakenForTheMember gives an in-sync replica's address to a replica of another fleet. The
+// sentinels must not mistake the newcomer for the old replica, whose last report they still have.
 func TestNeighboursReplicaIsNotTakenForTheMember(t *testing.T) {
 	f := smallStrict(t, true)
-	f.Servers[1].kill() // The other replica then cannot leave the in-sync set.
+	f.Servers[1].kill() // Now the other replica must stay in the in-sync set.
 	f.Run(3 * time.Second)
 	s := f.Servers[2]
 	f.lendAddress(target{s: s, away: time.Minute})

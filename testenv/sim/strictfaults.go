@@ -36,7 +36,7 @@ func (f *Fleet) blackout(t target) {
 func (f *Fleet) strayOrder(t target) {
 	s, to := t.s, f.Servers[f.Rand.IntN(len(f.Servers))]
 	switch {
-	case s == to || to.lent || !s.up || s.frozen: // Naming a lent address would copy the other fleet's data.
+	case s == to || to.lent || !s.up || s.frozen: // Following a server of the other fleet would copy its data.
 	case f.Chance(2):
 		f.Logf("%s follows %s, says an operator", s.addr(), to.addr())
 		s.follow(to.addr())
@@ -100,7 +100,8 @@ func (n *node) forceFailover() {
 	n.ask(func(req uint64) monitor.Event { return monitor.StartFailover{Req: req, Name: name(0), Force: true} })
 }
 
-// spite occasionally injects a fault into s just after a step of the protocol, such as a pledge or a new in-sync set.
+// spite occasionally kills, suspends or isolates s just after a step of strict mode's protocol, such as a new in-sync
+// set or a pledge (a promise to accept no in-sync set from an earlier sentinel group).
 func (f *Fleet) spite(s *server) {
 	if !f.check.promises.storm || !f.Chance(5) {
 		return
@@ -147,8 +148,9 @@ func (f *Fleet) reattach() {
 	}
 }
 
-// recallMember makes the operator take back another fleet's server, if it is at the address of an in-sync set member
-// that a new group is waiting for. The sentinels give no orders to a server that they have never seen in their fleet.
+// recallMember makes the operator take back another fleet's server that occupies the address of an in-sync set member
+// for which a new sentinel group is waiting. The sentinels cannot do so: they never reconfigure a server that they have
+// not seen in their fleet.
 func (f *Fleet) recallMember() {
 	if f.Shape.MinSync == 0 || f.Now-max(f.tidied, f.check.promises.writtenAt) < patience {
 		return
@@ -162,8 +164,8 @@ func (f *Fleet) recallMember() {
 	}
 }
 
-// allCopy calls reattach, and reports whether all servers are linked to the primary that the sentinels name, and the
-// sentinels form one group.
+// allCopy first points unknown servers at the primary (see reattach). It then reports whether all servers replicate
+// from the primary that the sentinels name, and the sentinels form one group.
 func (f *Fleet) allCopy() bool {
 	f.reattach()
 	settled, _ := f.Settled(0)

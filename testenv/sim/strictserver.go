@@ -15,8 +15,9 @@ import (
 // keys is the number of keys that a strict fleet's clients use.
 const keys = 4
 
-// effect is one command of a replication stream: a client's write, an in-sync set record, or a probe. Through prev it
-// also stands for all data up to that command. A write serves as its own value.
+// effect is one command of a replication stream: a client's write, a record that announces an in-sync set, or a probe
+// that renews the lease. Through prev it also stands for all data up to that command. A write's *effect also serves as
+// the value written.
 type effect struct {
 	prev  *effect
 	depth int
@@ -24,30 +25,33 @@ type effect struct {
 	end      int64
 	set      *syncset.Set
 	ancestry syncset.Ancestry
-	// written is the stream offset at which the last write up to here ends.
+	// written is the stream offset at which the latest write ends, among this command and those before it.
 	written int64
 	values  [keys]*effect
-	// run is the last write of a kept session up to here.
+	// run is the execution behind the latest write by a front port's client, among this command and those before it.
 	run *run
 
 	// The remaining fields are for the checks.
 	// toldAt is when a client first got the reply to this write, or read its value; 0 if none has.
 	toldAt time.Duration
 
-	// keepers lists the servers that have held the effect, and have not lost it in a crash.
+	// keepers lists the servers that have held this command in their data, and have not lost it in a crash.
 	keepers []*server
-	// losses counts the crashes in which a server lost the effect.
+	// losses counts the crashes in which a server lost this command from its data.
 	losses int
-	// excused is set if crashes destroyed every copy, and there were more than min-sync-replicas such losses.
+	// excused is set if crashes destroyed every copy of this command, and more than min-sync-replicas crashes lost it.
+	// Strict mode does not promise to survive that.
 	excused bool
 	proves  []*promise
 
-	// restored is set if a server lost the effect to a copied or restored folder, whose data id hides the loss.
+	// restored is set if a server lost this command because its folder was replaced by a copy or a snapshot. That folder's
+	// data id makes the server seem to have kept its data.
 	restored bool
-	// traceless is set if a group made a claim while neither it nor any server in its reach knew of an earlier in-sync
-	// set.
+	// traceless is set if a sentinel group claimed the right to issue in-sync sets while neither it nor any server in its
+	// reach knew of an earlier set.
 	traceless bool
-	// missed is set if a group made a claim, and could not be expected to wait for any of the keepers.
+	// missed is set if a sentinel group claimed the right to issue in-sync sets, and could not be expected to wait for any
+	// of the servers that hold this command (keepers).
 	missed bool
 }
 
@@ -59,7 +63,8 @@ func (e *effect) has(f *effect) bool {
 	return f == nil || e == f
 }
 
-// place describes the data up to e to the strict core: its last in-sync set, offset and ancestry.
+// place describes the data up to e to strict mode's real code: its last in-sync set, its offset, and the earlier
+// histories that it continues.
 func (e *effect) place() strict.Data {
 	if e == nil {
 		return strict.Data{}
@@ -77,7 +82,7 @@ type strictProcess struct {
 	// last is the server's data. It stays readable after this process has ended.
 	last   *effect
 	source *strictProcess
-	// record is the stream record of the in-sync set that the process leads.
+	// record is the command in the replication stream that announced the in-sync set which the process leads.
 	record *effect
 	held   []heldReply
 	// file is the fsynced part of the append-only file. It stays readable after this process has ended.
@@ -86,15 +91,17 @@ type strictProcess struct {
 
 	// damaged is set if the process started from a file that failed its checksums.
 	damaged bool
-	// noted is the position of the last write according to that damaged file, or zero if the file does not say.
+	// noted is the replication position of the last write according to the damaged file that the process started from, or
+	// zero if the file does not say.
 	noted syncset.Position
-	// keepsID means that the append-only file records the data id.
+	// keepsID means that the append-only file records the data id, by which a restarted server shows that it has kept its
+	// data.
 	keepsID bool
 
-	// restored is the replication id that a restore from a backup began.
+	// restored is the replication id that the server took on when it was restored from a backup.
 	restored string
 
-	// older means that the process acts as a release that knows only full-length leases.
+	// older means that the process acts as an older release, which cannot shorten the primary's lease.
 	older bool
 	// beat is the last heartbeat that this replica has answered.
 	beat beat
@@ -102,9 +109,10 @@ type strictProcess struct {
 	// recordAt is when the process got the last in-sync set record in its data.
 	recordAt time.Duration
 
-	// silentUnder is the last in-sync set in which the process was reported silent or slow, or led silent members.
+	// silentUnder is the last in-sync set during which a primary reported this process as silent or slow, or this process,
+	// as the primary, reported silent members.
 	silentUnder syncset.Number
-	// dismissed is the last in-sync set that left the process out for a valid reason.
+	// dismissed is the last in-sync set from which the sentinels had a valid reason to drop this process.
 	dismissed syncset.Number
 }
 
@@ -132,8 +140,8 @@ func (s *server) holdings() strict.Data {
 // clock returns the time on the process's own clock, which runs 1% fast or slow.
 func (s *server) clock() time.Duration { return s.w.Now * s.strict.rate / 100 }
 
-// startStrict sets up strict mode for a new process. A data id survives a restart only in a strict server's append-only
-// file that is always fsynced, or in the mark of a clean shutdown.
+// startStrict sets up strict mode for a new process. The data id, which shows that a server has kept its data, survives
+// a restart only if a strict server always fsyncs its append-only file, or has shut down cleanly.
 func (s *server) startStrict(how restart) {
 	id := strict.Identity{Run: s.runID, Data: s.runID}
 	if s.strict != nil && how == withAll && s.strict.keepsID && s.minSync > 0 {
@@ -148,7 +156,7 @@ func (s *server) startStrict(how restart) {
 	if stillDamaged {
 		noted = s.strict.noted
 	} else if how == withDamage && s.w.Chance(2) {
-		// In the other half of the cases, the edit has also destroyed the file's position notes.
+		// In the other half of the cases, the damage has also destroyed the replication positions noted in the file.
 		last := s.strict.file.last.place()
 		noted = syncset.Position{Set: last.Last.Number, Offset: last.Offset - last.Idle}
 	}
@@ -171,11 +179,11 @@ func (s *server) startStrict(how restart) {
 	s.check.promises.restarted(s, hidesLoss)
 }
 
-// sync simulates the fsync of appendfsync always. It comes before a set record, a report, an acknowledgement or a reply
-// is sent, but a primary's writes may reach its replicas first.
+// sync simulates the fsync of appendfsync always. It is called before the server sends a new in-sync set, a report to a
+// sentinel, an acknowledgement or a reply. A primary's writes, however, may reach its replicas before the fsync.
 func (s *server) sync() { s.strict.file, s.strict.keepsID = s.snapshot(), s.logs && s.minSync > 0 }
 
-// hold sets the server's data to the history that ends in e, and adds s to the keepers of its effects.
+// hold sets the server's data to the history that ends in e, and records s as a holder (keeper) of each command in it.
 func (s *server) hold(e *effect) {
 	if old := s.strict.last; old == nil || e == nil || old.set != e.set {
 		s.strict.recordAt = s.w.Now
@@ -186,7 +194,7 @@ func (s *server) hold(e *effect) {
 	}
 }
 
-// emit adds an effect to a primary's stream. key is -1 unless it is a write.
+// emit appends a command to a primary's replication stream. key is -1 unless the command is a write.
 func (s *server) emit(set *syncset.Set, key int) *effect {
 	b := []byte(hex(s.w)[:8])
 	s.history.Append(repl.AnyDB, b)
@@ -313,7 +321,8 @@ func (s *server) release() {
 	})
 }
 
-// readStrictly is read for a strict fleet: it applies whole effects and acknowledges them.
+// readStrictly replaces [server.read] in a strict fleet: it applies whole commands from the primary, and acknowledges
+// them.
 func (s *server) readStrictly() bool {
 	source, next := s.strict.source, s.strict.source.last
 	if next == s.last {
@@ -332,8 +341,8 @@ func (s *server) readStrictly() bool {
 	return true
 }
 
-// refuseCopy ends the link after strict mode has refused a full sync, at once or after the delay that the core asks
-// for.
+// refuseCopy ends the replication link after strict mode has refused a full sync: at once, or after the delay that
+// strict mode's rules ask for.
 func (s *server) refuseCopy() {
 	stay, link := s.strict.rules.StaysListed(s.copy.last.place(), s.last.place()), s.follower
 	if stay == 0 {
@@ -382,8 +391,8 @@ func (s *server) acknowledge(to *strictProcess) {
 	})
 }
 
-// answerBeat answers a primary's heartbeat, which renews the lease however slow the replication stream is. sent is by
-// the primary's clock.
+// answerBeat answers a primary's heartbeat, and so renews the primary's lease however slow the replication stream is.
+// sent is the heartbeat's time on the primary's clock.
 func (s *server) answerBeat(to *strictProcess, sent time.Duration) {
 	last := s.strict.beat
 	if to.rules.State() != syncset.Leading || last.from == to && s.clock()-last.at < strict.BeatPeriod(last.length) {
@@ -393,7 +402,7 @@ func (s *server) answerBeat(to *strictProcess, sent time.Duration) {
 	switch {
 	case to.older || s.strict.older:
 		length = syncset.Lease
-	case s.check.promises.storm && s.w.Chance(8): // Safety must hold for any length, whatever hints and delays suggest.
+	case s.check.promises.storm && s.w.Chance(8): // Any lease length must be safe, whatever was suggested.
 		length = s.w.Between(syncset.LeaseMin, syncset.Lease)
 	}
 	s.strict.beat = beat{to, s.clock(), length}
@@ -401,9 +410,10 @@ func (s *server) answerBeat(to *strictProcess, sent time.Duration) {
 	to.rules.Answered(s.run(), sent, length)
 }
 
-// inSync reports whether n's group can tell that s has every acknowledged write. The newest in-sync set record on any
-// server must be this group's and must name the current process of s. That process must have the record of its joining,
-// and must have given no cause to be left out since. No server may have pledged to a later claim.
+// inSync reports whether n's group can tell that s has every acknowledged write. The newest in-sync set in any server's
+// data must be this group's and must name the current process of s. That process must have received the set in which it
+// joined, and must have given no cause to be left out since. No server may have accepted a later claim (a group's
+// request for the right to issue in-sync sets).
 func (c *checker) inSync(n *node, s *server) bool {
 	var x syncset.Set
 	var pledge syncset.Number
@@ -422,11 +432,12 @@ func (c *checker) inSync(n *node, s *server) bool {
 	return s.minSync > 0 && owns && joined && !s.strict.dismissed.Above(x.Number)
 }
 
-// causeLasts is how long after a disturbance a sentinel may still act on it.
+// causeLasts is how long after a sentinel's view of a server was disturbed it may still drop that server from the
+// in-sync set.
 const causeLasts = reconnectMax + syncset.Lease
 
-// noteDismissals marks the servers that in-sync set x leaves out for a valid reason. This is noted when x is issued,
-// since its primary may die before any server has the record.
+// noteDismissals marks the servers that in-sync set x leaves out for a valid reason. It is called as soon as a sentinel
+// issues x, since x's primary may die before x reaches any server's data.
 func (c *checker) noteDismissals(x syncset.Set, by *node) {
 	for _, s := range c.f.Servers {
 		if s.strict == nil || x.Index(s.run()) >= 0 {

@@ -11,8 +11,9 @@ import (
 // What a fleet's operator does to its sentinels. Some of it breaks things, but all of it follows the documentation.
 
 // mayLose reports whether a sentinel may lose its disk now. The loss leaves a vote that no sentinel can cast, so only
-// one disk is lost at a time. Before a group has formed, a lost pledge may be given again, so a loss is allowed only
-// while all pledges, including lost ones, are too few for two groups.
+// one disk is lost at a time. Before a group has formed, a sentinel that loses its pledge (its promise to join one
+// group) may give it again, so a loss is allowed only while all pledges, including lost ones, are too few for two
+// groups.
 func (f *Fleet) mayLose() bool {
 	if f.busy {
 		return false
@@ -113,7 +114,8 @@ func (f *Fleet) disaster() {
 	f.After(f.Between(0, 5*time.Second), func() { f.force(f.Nodes[order[0]], gone) })
 }
 
-// force tells n to force a new group, retrying until it succeeds, and then starts the replacements in gone.
+// force tells n to force a new group, retrying until it succeeds. It then starts the sentinels in gone, which replace
+// the lost ones.
 func (f *Fleet) force(n *node, gone []*node) {
 	done := false
 	if n.Alive() {
@@ -147,8 +149,8 @@ func (f *Fleet) replace(gone []*node) {
 	f.After(time.Second, func() { f.replace(gone) })
 }
 
-// bound returns a sentinel that is bound to a group which another sentinel founded, as an operator would learn from its
-// log. If there is none, it returns the first sentinel.
+// bound returns a sentinel that has committed itself to a group which another sentinel founded, as an operator would
+// learn from its log. If there is none, it returns the first sentinel.
 func (f *Fleet) bound() *node {
 	for _, n := range f.Nodes {
 		if c := n.Node.Announcement(); c.Group != 0 && !c.IsFounder {
@@ -206,8 +208,8 @@ func (f *Fleet) outnumbered() bool {
 	return len(f.Nodes) <= len(seen)/2
 }
 
-// deserted reports whether guests that have left for good hold more than one of a group's votes, and at least half of
-// them.
+// deserted reports whether temporary sentinels (guests) that have left for good hold more than one of a group's votes,
+// and at least half of all its votes.
 func (f *Fleet) deserted() bool {
 	return len(f.visitors) > 0 && slices.ContainsFunc(f.Nodes, func(n *node) bool {
 		gone := 0
@@ -250,9 +252,11 @@ func (f *Fleet) pointAtPrimary(p int) {
 	}
 }
 
-// tend runs every second in a mended fleet, and does what an operator must. led is when the group last had a leader.
-// The operator has to force a new group if a disk that was lost before any group formed belonged to the founder, so
-// that no other sentinel can form that group, or to one of the two members that a group was formed with.
+// tend runs every second once all faults are mended, and does what an operator must. led is when the group last had a
+// leader.
+//
+// The operator has to force a new group if a disk was lost before any group formed, and it belonged to either the
+// sentinel that was founding the group (no other can form that group) or one of only two initial members.
 func (f *Fleet) tend(led time.Duration) {
 	for _, n := range f.Nodes {
 		f.readmit(n)
@@ -269,7 +273,7 @@ func (f *Fleet) tend(led time.Duration) {
 			f.pointAtPrimary(p)
 		}
 	}
-	if !f.Shape.Operated { // In an operated fleet, leadBack does both when CKQUORUM asks for it.
+	if !f.Shape.Operated { // With Shape.Operated, leadBack does both if CKQUORUM asks.
 		f.chooseHistory()
 		f.acceptDamage()
 	}

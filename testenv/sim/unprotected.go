@@ -7,7 +7,7 @@ import (
 	strict "valkey/server/strict/core"
 )
 
-// What a strict fleet's server does when an operator switches strict mode off, or restores a backup.
+// This file simulates what a strict fleet's server does when an operator switches strict mode off or restores a backup.
 
 // setMinSync applies a new value of min-sync-replicas.
 func (s *server) setMinSync(n int) {
@@ -27,8 +27,8 @@ func (s *server) admits() bool {
 	return s.minSync == 0 || s.strict.rules.Admit(s.clock()) == strict.Serve
 }
 
-// currentSet returns the in-sync set under which a primary's next effect is written. If strict mode has been switched
-// off, the primary first writes a set record without members.
+// currentSet returns the in-sync set under which a primary writes its next replicated command. If strict mode has been
+// switched off, the primary first replicates an in-sync set without members.
 func (s *server) currentSet() *syncset.Set {
 	switch place := s.last.place(); {
 	case s.last == nil:
@@ -56,8 +56,8 @@ func (s *server) serveUnprotected(writable bool) {
 	}
 }
 
-// loadBackup simulates the commit of LOADRDB: one write to all keys, which begins a history that continues no other.
-// The restore task has saved the data that this replaces.
+// loadBackup simulates LOADRDB COMMIT: one write to all keys, which begins a replication history that continues no
+// other. The old data is not lost, since the restore task has saved it to a file.
 func (s *server) loadBackup() {
 	set := s.currentSet()
 	s.dropReplicas()
@@ -76,7 +76,8 @@ func (s *server) loadBackup() {
 	s.strict.held = append(s.strict.held, s.check.promises.executed(s, 0, true))
 }
 
-// noteOff updates offAt if a server has strict mode off, or will have at its next start.
+// noteOff sets p.offAt to the time of the next periodic check if a server has strict mode off, or will have it off at
+// its next start.
 func (p *promises) noteOff() {
 	f := p.check.f
 	off := func(s *server) bool { return s.minSync == 0 || s.disk.minSync == 0 }
