@@ -10,7 +10,8 @@ type Process struct {
 	// Stopped is set while the process is suspended, as by SIGSTOP.
 	Stopped bool
 
-	// life counts starts and ends. An event that was scheduled under an earlier value is dropped.
+	// life is incremented whenever the process starts or ends. An event that was scheduled under an earlier value is
+	// dropped.
 	life int
 	// waiting queues the events that arrive while the process is suspended.
 	waiting []func()
