@@ -19,14 +19,14 @@ const (
 	// textBytes is the length of the text that the values are cut from. It exceeds every codec's window, so that no codec
 	// sees a value twice.
 	textBytes = 32 << 20
-	// textWords is the size of that text's vocabulary.
+	// textWords is how many distinct words the generated text draws from.
 	textWords = 5000
 	// linkWaitMax is how long a replica may take to attach, or to catch up.
 	linkWaitMax = time.Minute
 )
 
-// measureCompression compares replication links that use repl-compression with an uncompressed one. The rows are ratios
-// already, so only our side has them.
+// measureCompression compares replication links that use repl-compression with an uncompressed one. Its rows contain
+// the comparison themselves, so it runs only when s is our server.
 func measureCompression(o options, s *side, rep int) error {
 	if s.path != filepath.Join(o.ours, "valkey-server") {
 		return nil

@@ -10,9 +10,9 @@ import (
 	"valkey/testenv"
 )
 
-// slopes lists the rows that measure resident bytes per element. The commands in first absorb the server's one-time
-// allocations, and second adds the elements that are measured. If firstRow is set, the growth during first is reported
-// too.
+// slopes lists the report rows that measure resident bytes per element. Each runs the commands in its field first,
+// which absorb the server's one-time allocations, and then those in second, which add the measured elements. If
+// firstRow is set, the growth during the first commands is reported under that name.
 var slopes = []struct {
 	row, firstRow string
 	first         []times

@@ -53,8 +53,8 @@ func measureUsers(o options, s *side, srv *testenv.Server, rep int) error {
 // little CPU.
 const generator = "valkey-benchmark"
 
-// measureTLS puts load on the server over TLS, with an ECDSA and an RSA certificate. The rows are left out unless the
-// folder of -theirs has the generator.
+// measureTLS puts load on the server over TLS, with an ECDSA and an RSA certificate. It measures nothing unless the
+// folder given by -theirs has valkey-benchmark.
 func measureTLS(o options, s *side) error {
 	tool := filepath.Join(o.theirs, generator)
 	if _, err := os.Stat(tool); o.theirs == "" || err != nil {
@@ -90,7 +90,7 @@ func measureTLS(o options, s *side) error {
 	return nil
 }
 
-// tlsLoad is a server under test, with the first words of the command line that puts TLS load on it.
+// tlsLoad is a server under test, with the start of the valkey-benchmark command line that sends it requests over TLS.
 type tlsLoad struct {
 	options
 	side    *side

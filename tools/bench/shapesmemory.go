@@ -15,7 +15,7 @@ import (
 	"valkey/testenv"
 )
 
-// This file has the shapes that measure memory use, and which keys a full cache keeps.
+// This file has the benchmarks ("shapes") that measure memory use, and which keys a full cache keeps.
 
 func (x *shape) usedMemory() (bytes int, err error) {
 	info, err := x.call("INFO", "memory")

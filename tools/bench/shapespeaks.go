@@ -11,13 +11,14 @@ import (
 	"valkey/testenv"
 )
 
-// This file has the shapes that measure peak resident memory while clients make a full cache hold much besides its
-// keys.
+// This file has the benchmarks ("shapes") that measure peak resident memory while clients make a full cache use much
+// memory besides that of its keys.
 
 // cacheArguments configures a cache that evicts only keys with a TTL, which are those that cacheKeys writes.
 const cacheArguments = "--maxmemory 128mb --maxmemory-policy volatile-lru"
 
-// peak returns a shape that fills the cache, runs work, fills the cache again, and reports the peak resident memory.
+// peak returns a benchmark that fills the cache, runs work, fills the cache again, and reports the peak resident
+// memory.
 func peak(work func(*shape) error) func(*shape) error {
 	return func(x *shape) error {
 		const keys = 135_000

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// This file has the shapes with values in the small encodings.
+// This file has the benchmarks ("shapes") of values in the small encodings.
 
 // runWords runs command once, with the words of element(i) appended for each i below n.
 func (x *shape) runWords(command string, n int, element func(i int) []string) error {

@@ -31,7 +31,7 @@ type fleetRates struct {
 }
 
 // measureStrict compares strict mode with our asynchronous mode, and with Valkey's nearest substitute: WAIT for both
-// replicas after each SET. The rows are ratios already, so only our side has them.
+// replicas after each SET. Its rows contain the comparison themselves, so it runs only when s is our server.
 func measureStrict(o options, s *side, rep int) error {
 	if s.path != filepath.Join(o.ours, "valkey-server") {
 		return nil

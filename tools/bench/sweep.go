@@ -15,13 +15,13 @@ import (
 // each value size and with each form of element. sweeprows.go has the commands.
 
 const (
-	// sweepLimit is the ratio of our CPU time to Valkey's above which a row is a cliff.
+	// sweepLimit is the ratio of our CPU time to Valkey's above which a row is reported as too slow (a cliff).
 	sweepLimit = 1.2
-	// sweepWorst is how many of the worst rows are printed, even if they are not cliffs.
+	// sweepWorst is how many of the worst rows are printed, even if they are within sweepLimit.
 	sweepWorst = 10
 
-	// A round sends one pipeline for each step of a cycle (see family). The pipeline is as deep as fits into roundTime, up
-	// to depthMax. While that depth is sought, a round that takes slowTime or more is not repeated.
+	// A round sends one pipeline for each command of a sequence (see [family]). The pipeline is as deep as fits into
+	// roundTime, up to depthMax. While that depth is sought, a round that takes slowTime or more is not repeated.
 	depthMax  = 256
 	roundTime = 2 * time.Millisecond
 	slowTime  = 10 * roundTime
@@ -105,8 +105,8 @@ func (p pair) fill(d *data) (err error) {
 	return err
 }
 
-// sweepCycle times the steps of a cycle. If any looks like a cliff, it measures again for longer, and returns that
-// result.
+// sweepCycle times a sequence of commands. If any seems markedly slower than on Valkey, it measures again for longer,
+// and returns that result.
 func (p pair) sweepCycle(o options, d *data, steps []string) (rows []sweepRow, err error) {
 	before, err1 := p.lengths(d)
 	depth, err2 := p.warm(d, steps)
@@ -158,8 +158,8 @@ func (p pair) warm(d *data, steps []string) (depth int, err error) {
 	}
 }
 
-// time runs rounds until each server has spent about budget on each step. For each step, it returns the row of the
-// round with the median ratio.
+// time runs rounds until each server has spent about budget on each step (a command). For each step, it returns the
+// result of the round with the median ratio of our CPU time to Valkey's.
 func (p pair) time(d *data, steps []string, depth int, budget time.Duration) (rows []sweepRow, err error) {
 	byStep := make([][]sweepRow, len(steps))
 	for left := 2 * budget * time.Duration(len(steps)); left > 0 || len(byStep[0]) < roundsMin; {
@@ -179,7 +179,8 @@ func (p pair) time(d *data, steps []string, depth int, budget time.Duration) (ro
 	return rows, nil
 }
 
-// round runs a cycle once on both servers. It returns a row for each step, and the total CPU time.
+// round runs the commands in steps on both servers, one pipeline each. It returns a report row for each step, and the
+// total CPU time.
 func (p pair) round(d *data, steps []string, depth int) (rows []sweepRow, sum time.Duration, err error) {
 	pipelines := d.nextRound(steps, depth)
 	var cpu [2][]float64
@@ -209,7 +210,8 @@ func withMeter(o options, path string, f func(*meter) error) error {
 	})
 }
 
-// sweepReport returns a Markdown table of the cliffs and the worst other rows, or of all rows, and a summary.
+// sweepReport returns a Markdown table and a summary. Unless all is set, the table has only the worst rows and those
+// above sweepLimit.
 func sweepReport(rows []sweepRow, all bool) string {
 	if len(rows) == 0 {
 		return ""

@@ -40,7 +40,8 @@ type data struct {
 	sent int
 }
 
-// dataElements is about how many elements all copies of a value have together.
+// dataElements is roughly the total number of elements in the benchmark's data, which stores the same value under
+// several keys.
 const dataElements = 32_000
 
 func newData(f family, size int, form form) *data {
@@ -65,8 +66,8 @@ func (d *data) wanted(o options, step string) bool {
 
 func steps(cycle string) []string { return strings.Split(cycle, "; ") }
 
-// depthMax returns the deepest pipeline that changes no value by more than a tenth before the next step undoes the
-// change.
+// depthMax returns the deepest pipeline with which one step changes no value's size by more than a tenth. The next step
+// undoes the change.
 func (d *data) depthMax(steps []string) int {
 	switch {
 	case len(steps) == 1:
@@ -80,7 +81,7 @@ func (d *data) depthMax(steps []string) int {
 // bindings says what the variables of one command stand for.
 type bindings struct {
 	key, element int
-	// dest is the command's index within its pipeline, and numbers $dest.
+	// dest is the command's index within its pipeline, which goes into the key name for $dest.
 	dest   int
 	serial int
 }

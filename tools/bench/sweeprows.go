@@ -17,19 +17,20 @@ type family struct {
 	length string
 	// ordered means that the elements are added in ascending order, not scattered.
 	ordered bool
-	// other means that $other is filled too.
+	// other means that the commands need a second value, $other, which is filled along with $key.
 	other bool
 	// keyspace means that the elements are top-level keys.
 	keyspace bool
 	cycles   []string
 }
 
-// wholeValue lists the cycles that work on a whole value of any type.
+// wholeValue lists the command sequences (cycles, see [family]) that work on a whole value of any type.
 var wholeValue = []string{"COPY $key $dest; DEL $dest", "DUMP $key", "RESTORE $dest 0 $dump; UNLINK $dest"}
 
 const lcs = "LCS $key $other"
 
-// sizeMax holds the largest size for each cycle that would take too long on larger values.
+// sizeMax holds the largest value size for each command sequence (see [family]) that would take too long on larger
+// values.
 var sizeMax = map[string]int{lcs: 1000}
 
 var sweepFamilies = []family{

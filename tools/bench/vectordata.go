@@ -79,8 +79,8 @@ func squaredDistance(a, b []float32) float32 {
 	return s0 + s1 + s2 + s3
 }
 
-// radii returns, for each checked query, the squared distance to the farthest of its true neighbours. Only documents
-// whose number is a multiple of every count.
+// radii returns, for each checked query, the squared distance to the farthest of its true neighbours. It considers only
+// the documents whose number is divisible by the parameter every.
 func (d *vectorData) radii(every int) []float32 {
 	nearest := make([][]float32, checkedQueries)
 	for doc := 0; doc < d.count; doc += every {
