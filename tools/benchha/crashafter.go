@@ -10,7 +10,8 @@ import (
 	"valkey/testenv/ha"
 )
 
-const crashAfterRounds = 8 // Limit for our side. Theirs gets one round, which takes all of down-after.
+// crashAfterRounds limits the rounds for our sentinels. The others get one round, which takes all of down-after.
+const crashAfterRounds = 8
 
 const crashAfterLine = "sentinel crash-after-milliseconds " + ha.Name + " 200\n"
 

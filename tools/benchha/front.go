@@ -121,7 +121,7 @@ func (r *rig) newProcess() *process {
 	return p
 }
 
-// open starts a server, its sentinel and the named ways to it.
+// open starts a server, its sentinel, and the named routes to the server: proxies, or a direct connection.
 func (r *rig) open(ctx context.Context, names ...string) (ways []way, err error) {
 	r.server, r.sentinel = r.newProcess(), r.newProcess()
 	if err := errors.Join(
@@ -202,7 +202,7 @@ func (r *rig) byTurns(ways []way, measure func(way) error) error {
 	return nil
 }
 
-// ratio names a figure of the first way, and the way whose same figure it is divided by.
+// ratio asks for a figure of the first route to the server, divided by the same figure of the route named against.
 type ratio struct{ figure, against string }
 
 func (r *rig) printRatios(ways []way, ratios ...ratio) {

@@ -14,7 +14,8 @@ import (
 )
 
 const (
-	// idleSessions fits the default limits on clients, and a limit of 20,000 open files.
+	// idleSessions is how many idle sessions are opened. It fits the default limits on clients, and a limit of 20,000 open
+	// files.
 	idleSessions = 9800
 
 	// A failover's pause is measured on busySessions sessions, each of which writes once per busyPace, while
@@ -146,7 +147,7 @@ func (r *rig) openSecured(ctx context.Context) (front *process, err error) {
 	return front, await(ctx, watchMax, front.answers)
 }
 
-// failOver orders a planned failover, and waits until the session witness has moved to the new primary.
+// failOver orders a planned failover, and waits until the front port has moved the client witness to the new primary.
 func (r *rig) failOver(ctx context.Context, witness *testenv.Client) error {
 	old, err := witness.Ask(failoverMax, "CONFIG", "GET", "tls-port")
 	if err != nil {

@@ -29,7 +29,8 @@ var (
 	largeValues = load{clients: 50, pipeline: 1, valueBytes: 100_000, keys: 500, requestsEach: 4000}
 )
 
-// comparison sends one load through kept sessions, and through each way that its ratios name.
+// comparison sends the same load through a front port that keeps sessions, and through each other route that its ratios
+// name.
 type comparison struct {
 	load   load
 	ratios []ratio

@@ -26,8 +26,8 @@ const (
 	bulkRate = "2 the bulk load's requests/s"
 )
 
-// neighbours measures the latency of small requests while a stalled reader and a bulk load use the same way to the
-// server.
+// neighbours measures the latency of small requests while a stalled reader and a bulk load reach the server by the same
+// route.
 func neighbours(ctx context.Context, r *rig) error {
 	ways, err := r.open(ctx, kept, direct, plain)
 	if err != nil {

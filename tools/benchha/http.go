@@ -86,8 +86,8 @@ const awaitPage = `window.switched = new Promise(resolve => {
 }), 0`
 
 // switchOnce kills the primary, and measures how long after the first sentinel's "+switch-master" the /primary endpoint
-// and the page show the new one. The replica is promoted before that event, and a driver names it before the event too,
-// so figures may be negative. tab is nil without a browser.
+// and the page show the new one. Figures may be negative: the replica is promoted before that event, and the sentinel
+// that runs the failover names it before the event too. tab is nil without a browser.
 func (s *side) switchOnce(ctx, tab context.Context) error {
 	f := s.fleet
 	old, err := s.healthy(ctx)

@@ -52,7 +52,7 @@ func main() {
 	}
 }
 
-// side is a set of binaries, with its fleet and what was measured, by row.
+// side is one of the sets of binaries that are compared, with its fleet and its measurements, keyed by report row.
 type side struct {
 	name    string
 	fleet   *ha.Fleet

@@ -36,9 +36,9 @@ type crowd struct {
 	sentinels []*process
 }
 
-// mass kills half of the primaries that our sentinels monitor, all at once. All are real servers, and their own state
-// decides the result. Hundreds of servers must leave the sentinels enough CPU, so they come from -theirs if that is
-// given: those cost less when idle.
+// mass kills half of the primaries that our sentinels monitor, all at once. All are real servers, and the result is
+// judged by their state. Hundreds of servers must leave the sentinels enough CPU, so if the flag -theirs is given, the
+// servers run that program, which costs less when idle.
 func mass(ctx context.Context, o options) (err error) {
 	c := &crowd{side: side{name: "ours", figures: map[string][]float64{}}, options: o}
 	if c.dir, err = os.MkdirTemp("", "valkey-ha-"); err != nil {

@@ -17,7 +17,7 @@ const (
 	failoverMax = time.Minute
 	settle      = 1200 * time.Millisecond // Pause between a healthy fleet and the next failure.
 	warmUp      = 500 * time.Millisecond  // How long a client writes before the failure.
-	afterwards  = 2 * time.Second         // How long it writes after the failover.
+	afterwards  = 2 * time.Second         // How long the client writes after the failover.
 	watchEvery  = 2 * time.Millisecond
 	watchMax    = 300 * time.Millisecond // Timeout of one query.
 

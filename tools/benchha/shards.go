@@ -158,7 +158,7 @@ func startShardWriter(l library, f *ha.Fleet) (*shardWriter, error) {
 	}
 }
 
-// loseShardPrimary sends signal to the primary of the shard struck, while each library writes to every shard.
+// loseShardPrimary sends signal to the primary of one shard (struck), while each library writes to every shard.
 func (s *side) loseShardPrimary(
 	ctx context.Context, o options, c *ha.StrictCluster, struck *ha.Fleet, signal syscall.Signal,
 ) error {
