@@ -46,7 +46,7 @@ func awaitFlows(ctx context.Context, flows []routedFlow) error {
 }
 
 // reportFlows prints one row for all flows with the same route and name. It returns an error if clients of the front
-// port noticed the disruptions, which events names for the message.
+// port noticed the disruptions. events describes those disruptions for the error message.
 func reportFlows(flows []routedFlow, events string) (err error) {
 	type group struct {
 		route ha.Route
