@@ -27,8 +27,9 @@ func frozenPaths(number string) []string {
 	}
 }
 
-// freezeEarlier freezes a release that was made without this tool, and leaves the files uncommitted. Of several
-// releases the oldest must come first, since a golden line belongs to the first release that had it.
+// freezeEarlier records the formats and behaviour of a release that was made without this tool, and leaves the files
+// uncommitted. Of several releases the oldest must come first, since a line of golden test data belongs to the first
+// release that had it.
 func (r releaser) freezeEarlier(number, commit string) error {
 	if _, err := version.Parse(number); err != nil {
 		return err
@@ -50,7 +51,7 @@ func (r releaser) freeze(source, target, number string) error {
 	}
 	if err := r.run(target, "env", "VALKEY_BIN="+bin, "go", "test", "-vet=off", "-count=1", "./testenv/compat",
 		"-run", "^TestReleased(Surface|Data)$", "-release", number); err != nil {
-		for _, path := range frozenPaths(number) { // A partial record would be mistaken for a complete one.
+		for _, path := range frozenPaths(number) { // Remove partial files, which would pass for complete ones.
 			err = errors.Join(err, os.RemoveAll(filepath.Join(target, path)))
 		}
 		return err
@@ -58,7 +59,8 @@ func (r releaser) freeze(source, target, number string) error {
 	return freezeGolden(source, target, number)
 }
 
-// freezeGolden moves golden lines from target's next.txt into the release's file, if source's next.txt has them too.
+// freezeGolden moves lines of golden test data from next.txt in the checkout target into the file of release number. It
+// moves only those that next.txt in the checkout source has too.
 func freezeGolden(source, target, number string) error {
 	shipped, err := os.ReadFile(filepath.Join(source, goldenNext))
 	if err != nil {

@@ -157,7 +157,8 @@ func TestEarlierReleaseGetsOnlyItsGoldenLines(t *testing.T) {
 		"# Written by release 0.9.0, where it differs from the release before. Never edit.\nf/a 2 aa\n")
 }
 
-// TestEveryReleaseIsFrozen fails if a release of this repository was made by hand.
+// TestEveryReleaseIsFrozen checks that every release in the changelog has a date and its recorded files for
+// compatibility tests. A release that was made by hand lacks them.
 func TestEveryReleaseIsFrozen(t *testing.T) {
 	const root = "../.."
 	changelog, err := os.ReadFile(filepath.Join(root, changelogFile))
@@ -175,7 +176,7 @@ func TestEveryReleaseIsFrozen(t *testing.T) {
 			t.Errorf("%s has no date", number)
 		}
 		for _, path := range frozenPaths(number) {
-			// The first two releases have only the sentinels' formats frozen.
+			// The first two releases recorded only the sentinels' formats for compatibility tests.
 			excused := (number == "0.1.0" || number == "0.2.0") && strings.HasPrefix(path, "testenv/")
 			if _, err := os.Stat(filepath.Join(root, path)); err != nil && !excused {
 				t.Errorf("%s is not frozen: %v", number, err)
