@@ -22,9 +22,9 @@ var pauseQueries = []member{
 	{"server/engine/waiting", "Pauses", "HoldsWriters"},
 }
 
-// stateUsers lists, for each state that closes the change gate, the other files below server that may name it. Add a
-// file only if it needs the state for something other than deciding whether the data may change: that is a question
-// for change.Gate.
+// stateUsers lists, for each server state that forbids changes to the data, the files below server that may name it,
+// apart from change.Gate itself. Add a file only if it needs the state for something other than deciding whether the
+// data may change: that is a question for change.Gate.
 var stateUsers = map[string][]string{
 	"StreamBlocked": {
 		"strict/barrier/barrier.go", // sets the state
@@ -33,19 +33,19 @@ var stateUsers = map[string][]string{
 	"Restoring": {"persist/upload.go", "persist/uploadstaged.go"}, // These set the state.
 	"Congested": {"strict/barrier/throttle.go"},                   // This sets the state.
 	"Paused": {
-		// These keep the pauses, and the commands that wait for them.
+		// These store the client pauses, and the commands that wait for a pause to end.
 		"engine/waiting/pauses.go", "engine/waiting/postponed.go",
-		// These are rows of the admission table.
+		// These decide whether a command may run or must wait: they are rows of the engine's admission table.
 		"aclsync/sync.go", "cluster/routing/router.go", "engine/checks.go", "engine/stream.go",
-		// MIGRATE asks the gate, and then whether its own slot is among the paused ones.
+		// MIGRATE asks the change gate, and then checks whether its own slot is paused.
 		"engine/migrate.go",
-		// A hand-over or a slot move does not begin while another one's pause is in force.
+		// A hand-over or a slot move does not begin while another hand-over or move has writes paused.
 		"cluster/slotmove/mover.go", "succession.go",
 	},
 	"Loading": {
 		// These set the state, or react when it changes.
 		"engine/engine.go", "persist/loading.go", "persist/replaying.go",
-		// These admit commands.
+		// These decide whether a command may run.
 		"commands/admin/config.go", "cluster/routing/strict.go", "engine/checks.go",
 		// These run replayed commands exactly as they were recorded.
 		"aclsync/sync.go", "cluster/shard/records.go", "engine/changing.go", "engine/nested.go", "engine/read.go",
@@ -59,23 +59,23 @@ var stateUsers = map[string][]string{
 	},
 	"AsyncLoading": {
 		"engine/engine.go", "persist/loading.go", // These set the state, or react when it changes.
-		"commands/admin/config.go", "engine/checks.go", // These admit commands.
+		"commands/admin/config.go", "engine/checks.go", // These decide whether a command may run.
 		"persist/deciding.go", // starts no save during the load
 		"modhost/state.go",    // reports the state
 	},
 	"Replica": {
 		// This sets the state.
 		"replica/replica.go",
-		// These admit or route commands.
+		// These decide whether a command may run, or where it is routed.
 		"aclsync/sync.go", "cluster/routing/strict.go", "cluster/shard/records.go", "commands/scripting/run.go",
 		"engine/checks.go", "sessions/departure.go", "strict/barrier/barrier.go",
-		// These do work that belongs to one role.
+		// These do work that only a primary, or only a replica, does.
 		"commands/pubsub/publish.go", "commands/search/rounds.go", "engine/effects/log.go", "engine/replicating/state.go",
 		"persist/meaning.go", "persist/server.go", "primary/primary.go", "sessions/coverage.go", "sessions/keeper.go",
 		// These apply a replica's own rules for expiry times and for maxmemory.
 		"engine/parallelrules.go", "engine/read.go", "engine/reclaim/evict.go", "engine/reclaim/replicaexpiry.go",
 		"engine/write.go",
-		// These refuse a module's deferred writes, which the gate alone would allow on a writable replica.
+		// These refuse a module's deferred writes, which the change gate alone would allow on a writable replica.
 		"modhost/changes.go", "modhost/notifications.go", "modhost/task.go",
 		// These report the state.
 		"engine/clients.go", "modhost/state.go",
@@ -103,8 +103,8 @@ func checkChangeGate(users map[string][]string) func(*tree) []finding {
 	}
 }
 
-// checkStatesOf reports the closing states that f uses without being listed in users, and those that it is listed for
-// but does not use.
+// checkStatesOf checks f's use of the states in closing, which forbid changes to the data. It reports those that f uses
+// without being listed in users, and those that it is listed for but does not use.
 func (t *typedTree) checkStatesOf(f *file, closing []string, users map[string][]string) (out []finding) {
 	isListed := func(state string) bool { return slices.Contains(users[state], strings.TrimPrefix(f.path, "server/")) }
 	named := map[string]bool{}
@@ -123,7 +123,8 @@ func (t *typedTree) checkStatesOf(f *file, closing []string, users map[string][]
 	return out
 }
 
-// closingStates returns the names of the states that the constant change.Closing is made of.
+// closingStates returns the names of the server states that forbid changes to the data: those in the constant
+// change.Closing.
 func (t *typedTree) closingStates() (names []string) {
 	for _, f := range t.sources[changeGateDir] {
 		for decl := range ast.Preorder(f.ast) {

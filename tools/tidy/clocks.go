@@ -20,7 +20,7 @@ var wallUsers = []string{
 	"server/search/listing.go", "server/search/turn.go", "cmd/internal/checkrdb/",
 	// Stream ids and delivery times.
 	"server/commands/streams/", "server/modhost/streamkeys.go",
-	// Valkey refuses a timeout that would overflow the Unix time.
+	// These read the wall clock to refuse a timeout that would overflow the Unix time, as Valkey does.
 	"frontend/session/clients/clientpause.go", "server/commands/args/timeout.go", "server/commands/replication/wait.go",
 	// Timestamps in replies, pages and logs.
 	"frontend/acl/log.go", "frontend/session/report/server.go", "frontend/shell/log.go", "frontend/web/events.go",

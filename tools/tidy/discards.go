@@ -22,15 +22,16 @@ var discarders = []member{
 	{"store", "DB", "FlushSlot"},
 }
 
-// permitServer is the field that makes a discard permit valid, so only the gate may use it.
+// permitServer is the field that makes a permit to discard data valid, so only the file discardGate may use it.
 var permitServer = member{"server/persist", "permit", "s"}
 
-// orderedDiscards are the functions outside the gate that may call a discarder. None does so for a full sync.
+// orderedDiscards are the functions outside the file discardGate that may call one of the discarders. None does so for
+// a full sync.
 var orderedDiscards = []string{
 	// A client or a module has asked for the flush.
 	"server/commands/keys.flushAll", "server/commands/keys.flushDB", "server/engine.FlushSlot",
 	"server/modhost.apiResetDataset",
-	// This announces a restore to modules as a flush. The restore has its permit by then.
+	// This reports a restore to modules as a flush. The discard gate has already permitted the restore.
 	"server/modhost.announced",
 	// A load drops only what it has loaded itself.
 	"server/persist.runEmbedded", "server/persist.dropTail",
@@ -40,7 +41,8 @@ var orderedDiscards = []string{
 	"server/cluster.enact", "server/cluster/routing.DropSlots",
 }
 
-// checkDiscards reports code that discards data without a permit from the discard gate, or that builds a permit itself.
+// checkDiscards reports code that drops or replaces a data set without a permit from the file discardGate, or that
+// builds such a permit itself.
 func checkDiscards(untyped *tree) (out []finding) {
 	t, err := untyped.typed()
 	if err != nil {
@@ -65,7 +67,8 @@ func checkDiscards(untyped *tree) (out []finding) {
 	return out
 }
 
-// discarding names what n does that is reserved for the gate. It returns "" for any other node.
+// discarding describes n if it is an operation that only the file discardGate may perform. It returns "" for any other
+// node.
 func (t *typedTree) discarding(f *file, n ast.Node) string {
 	mayNamePermit := f.dir == permitServer.dir
 	switch n := n.(type) {

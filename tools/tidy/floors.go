@@ -15,7 +15,7 @@ const floorT = 100
 // helpers.
 const harness = "testenv"
 
-// floorMain is the floor of the main packages in cmd.
+// floorMain is the import layer ("floor") of the main packages in cmd.
 const floorMain = 9
 
 // room is a package, or a tree of packages, with the rules for what it may import. Rooms are stacked in numbered floors
@@ -23,7 +23,7 @@ const floorMain = 9
 type room struct {
 	// path is a folder: "server" is that package alone, and "store/..." is store and all packages below it.
 	path string
-	// floor is the room's layer. It may import lower floors.
+	// floor is the layer of this room's packages. They may import those on lower floors.
 	floor int
 	// may lists the only rooms that this one may import, which may be on its own floor. nil allows every lower floor.
 	may []string
@@ -35,7 +35,7 @@ type room struct {
 	same bool
 }
 
-// anyRoom lists the rooms that every package may import: self-contained helpers that do nothing unless called.
+// anyRoom lists the packages that every other may import: self-contained helpers that do nothing unless called.
 var anyRoom = []string{
 	"internal/invariant", "internal/double", "internal/glob", "internal/hosts", "internal/integer", "internal/slot",
 	"internal/splitmix", "internal/textfile", "internal/wake", "internal/golden", "internal/crmath", "internal/searched",
@@ -49,7 +49,7 @@ var (
 	dataPlane    = []string{"store", "server"}
 )
 
-// quorumBase are the parts of quorum/core that its rules build on.
+// quorumBase lists the subpackages of quorum/core that the rest of it builds on.
 var quorumBase = []string{"quorum/core/peers", "quorum/core/roster", "quorum/core/wire"}
 
 // monitorStages lists the monitor's packages in the order in which data flows. A stage imports only earlier ones.
@@ -76,17 +76,18 @@ var engineParts = []string{
 	"server/engine/watching", "server/engine/hotkeys", "server/engine/keyspace", "server/engine/reclaim",
 }
 
-// enginePart returns the room of one of engineParts.
+// enginePart returns the import rules for one of engineParts.
 func enginePart(path string) room { return layer(engineParts, path, 3) }
 
-// layer returns a pure room for path, which may import the entries before it in list.
+// layer returns the import rules for path: it must be pure, and may import the entries before it in list.
 func layer(list []string, path string, floor int) room {
 	return room{path: path, floor: floor, may: before(list, path), pure: true}
 }
 
 func before(list []string, path string) []string { return list[:slices.Index(list, path)] }
 
-// pureFamily returns the pure room of a command family that needs nothing but the engine.
+// pureFamily returns the import rules for a package of commands that needs nothing but the engine, and may use no I/O,
+// clock or concurrency.
 func pureFamily(name string) room {
 	return room{path: "server/commands/" + name, floor: 5, never: controlPlane, pure: true}
 }
@@ -94,7 +95,7 @@ func pureFamily(name string) room {
 // engineFeature is what a package that attaches to the engine may import, beside its own parts.
 var engineFeature = append([]string{"server/engine"}, engineParts...)
 
-// rooms is the table of all packages. If several paths match a package, the most specific one applies.
+// rooms is the table of import rules for all packages. If several paths match a package, the most specific one applies.
 var rooms = []room{
 	{path: "internal/invariant", floor: 0, may: []string{}},
 	{path: "internal/bytequeue", floor: 0, may: []string{}},
@@ -286,7 +287,7 @@ var rooms = []room{
 	{path: "testenv/...", floor: floorT},
 }
 
-// roomOf finds the room of a folder: an exact path first, then the longest "/..." above it.
+// roomOf finds the import rules for a folder: an exact path first, then the longest "/..." above it.
 func roomOf(rooms []room, dir string) *room {
 	var best *room
 	for i := range rooms {
@@ -302,7 +303,7 @@ func roomOf(rooms []room, dir string) *room {
 	return best
 }
 
-// checkFloors checks every import of one of our own packages against rooms.
+// checkFloors checks that every import of one of our own packages obeys the layering rules in rooms.
 func checkFloors(rooms []room) func(*tree) []finding {
 	return func(t *tree) (out []finding) {
 		for _, f := range t.files {
@@ -325,7 +326,8 @@ func checkFloors(rooms []room) func(*tree) []finding {
 	}
 }
 
-// refuse returns why f, a file of the room from, must not import the folder dir, or "" if it may.
+// refuse returns why the file f, whose package has the import rules in from, must not import the folder dir, or "" if
+// it may.
 func refuse(rooms []room, f *file, from *room, dir string) string {
 	to := roomOf(rooms, dir)
 	if to == nil {

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// impureImports maps the packages that a pure room must not import to the reason.
+// impureImports maps each package that pure code must not import to the reason.
 var impureImports = map[string]string{
 	"crypto/rand": "randomness is an argument",
 	"log":         "what happened comes back as a value",
@@ -28,8 +28,8 @@ var clockNames = []string{
 // seededNames are what math/rand/v2 offers without its hidden global source.
 var seededNames = []string{"ChaCha8", "New", "NewChaCha8", "NewPCG", "NewZipf", "PCG", "Rand", "Source", "Zipf"}
 
-// checkPure keeps goroutines, locks, sockets, files, the clock and global randomness out of the pure rooms. Test files
-// are exempt, since they may use pure code concurrently on purpose.
+// checkPure keeps goroutines, locks, sockets, files, the clock and global randomness out of the packages that rooms
+// marks as pure. Test files are exempt, since they may use pure code concurrently on purpose.
 func checkPure(rooms []room) func(*tree) []finding {
 	return func(t *tree) (out []finding) {
 		for _, f := range t.files {

@@ -68,7 +68,7 @@ func isStore(e ast.Expr) bool {
 	return false
 }
 
-// isCall reports whether e is a handler's call parameter, which every handler names c.
+// isCall reports whether e is the identifier c, by which every command handler names the call that it serves.
 func isCall(e ast.Expr) bool {
 	id, ok := e.(*ast.Ident)
 	return ok && id.Name == "c"
