@@ -26,7 +26,8 @@ type Sentinel struct {
 	ConsistentReads   bool
 	AllowLegacyProof  bool
 
-	Primaries []MonitoredPrimary // in the order of their monitor lines
+	// Primaries are in the order of their `sentinel monitor` lines.
+	Primaries []MonitoredPrimary
 }
 
 // MonitoredPrimary is one primary with the settings and the state that the file has for it.

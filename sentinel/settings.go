@@ -216,8 +216,8 @@ var periods = []period{
 	{"script-retry-delay", func(t *monitor.Timings) *time.Duration { return &t.ScriptRetryDelay }},
 }
 
-// periodMax keeps sums of periods far from overflow.
-const periodMax = 1 << 32 // in milliseconds
+// periodMax, in milliseconds, keeps sums of periods far from overflow.
+const periodMax = 1 << 32
 
 // debug answers DEBUG. The parameters before an invalid one still take effect.
 func debug(c *call) error {

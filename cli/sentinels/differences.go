@@ -99,7 +99,9 @@ func (g *Group) profile(server Row) (*profile, error) {
 		return nil, err
 	}
 	defer conn.Close()
-	if t.User != "" { // Log in even without NOAUTH: the default user may need no password, but see less.
+	// Log in even if the server does not demand it: a default user without a password may lack the rights for the queries
+	// below.
+	if t.User != "" {
 		if err := conn.Greet(&t); err != nil {
 			return nil, err
 		}

@@ -44,7 +44,8 @@ func (k *knowledge) obstacle(primary Row) (string, error) {
 	case err != nil:
 		return "", err
 	case len(k.members) > 0 && len(replicas) < int(primary.Int("num-slaves")):
-		// REPLICAS omits replicas with replica-announced no. Rely on the record's obstacle, which takes them into account.
+		// SENTINEL REPLICAS omits replicas with replica-announced no. So rely on the obstacle that the sentinel reports for
+		// the primary, which takes them into account.
 	case len(replicas) == 0:
 		return "no replica is known", nil
 	case !slices.ContainsFunc(replicas, Promotable):

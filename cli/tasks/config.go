@@ -105,7 +105,8 @@ func (r *runner) planConfig(ctx context.Context, args []string) (*plan, error) {
 	return p, nil
 }
 
-// prepareChanges returns a change for the fleet, or for each shard of the cluster.
+// prepareChanges plans setting the directive name to value: one change for a primary with its replicas, or one for each
+// shard of a cluster.
 func (r *runner) prepareChanges(ctx context.Context, name, value string) (within scope, all changes, err error) {
 	if why := perServer[name]; why != "" {
 		return within, nil, fmt.Errorf("%s %s", name, why)

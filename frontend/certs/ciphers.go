@@ -10,8 +10,9 @@ import (
 
 // cipher is a suite for TLS 1.2 and older.
 type cipher struct {
-	id    uint16
-	name  string // as OpenSSL spells it
+	id uint16
+	// name is the cipher suite's name in OpenSSL's spelling.
+	name  string
 	words string // the OpenSSL keywords that select the suite
 }
 

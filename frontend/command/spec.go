@@ -42,8 +42,8 @@ type Spec struct {
 	DeprecatedSince string
 	ReplacedBy      string
 
-	// Library marks a declaration made by a loaded module library, which is taken as it is: the name keeps its case, no
-	// category is implied, and it is no error if a short call lacks some keys.
+	// Library marks a command that a loaded module has declared. Its name keeps its case, no ACL category is derived from
+	// its flags, and key positions past the last argument are skipped without an error.
 	Library bool
 	// FindChannels replaces Channels for a library's command.
 	FindChannels ChannelFinder

@@ -84,8 +84,9 @@ type Loop struct {
 	sweepPos  int
 	started   time.Time // origin of the loop's times; time.Since reads only the monotonic clock, which is cheaper
 	nextSweep time.Duration
-	nextTick  time.Duration // when Handler.Tick is due; loop 0 only
-	now       time.Duration // time of the last clock reading
+	// nextTick is when Handler.Tick is due. Only loop 0 uses it.
+	nextTick time.Duration
+	now      time.Duration // time of the last clock reading
 	// wokeMs is when the current loop iteration began. It wraps around.
 	wokeMs uint32
 	pacer  pacer

@@ -10,10 +10,10 @@ import (
 	"valkey/internal/sockets"
 )
 
-// tap lets any loop write a connection's Source to its socket. A loop does so before it sends replies, so that the
-// writes they acknowledge are already in the sockets of all replicas, whichever loops serve those. Waiting for the
-// other loops instead would cost two wake-ups per round. Errors and full sockets are left to the connection's own loop,
-// which Pull wakes.
+// tap lets any event loop flush a replica connection's pending stream (its Source) to the socket. A loop flushes the
+// taps before it sends replies, so a command is in every replica's socket before its client is answered, whichever
+// loops serve the replicas. Waiting for the other loops instead would cost two wake-ups per round. Errors and full
+// sockets are left to the connection's own loop, which Pull wakes.
 type tap struct {
 	conn *Conn
 	// pulls counts the calls of Conn.Pull. served is the value of pulls as of the last drain; if the two are equal, there

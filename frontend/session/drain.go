@@ -31,8 +31,9 @@ const (
 type drain struct {
 	goal    drainGoal
 	sinceMs clock.Instant
-	heardMs clock.Instant // when the last request came
-	bytesIn uint64        // Client.BytesIn at that time
+	// heardMs is when the last request arrived.
+	heardMs clock.Instant
+	bytesIn uint64 // Client.BytesIn at that time
 }
 
 type drainGoal uint8

@@ -25,7 +25,8 @@ type Facts struct {
 	StartedMs  clock.Instant
 	Loops      int
 	FileLimit  int
-	ShutdownMs clock.Instant // when a shutdown stops waiting for replicas; 0 if none is under way
+	// ShutdownMs is when a shutdown stops waiting for replicas. It is 0 if none is under way.
+	ShutdownMs clock.Instant
 	Listeners  []Listener
 }
 

@@ -55,8 +55,8 @@ func (c *Call) Meaning() Meaning {
 	return MeansValkey
 }
 
-// Suggest reports a clue about which server logged the JSON write being replayed. It is for a write whose author is
-// unknown ([MeansEither]).
+// Suggest records evidence of whether Redis or our release 0.4.0 wrote the JSON command that is being replayed from the
+// AOF. It is called only while that is unknown ([MeansEither]).
 func (c *Call) Suggest(clue Clue) { c.Server.Authorship.Suggest(clue) }
 
 // FlushEndsDictionaries reports whether this flush also deletes the search dictionaries (FT.DICTADD), as it does in

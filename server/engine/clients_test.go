@@ -271,7 +271,8 @@ func TestReplyBufferFollowsItsUse(t *testing.T) {
 		t.Errorf("a new client's is %d", c.ReplyCapacity)
 	}
 	s.Engine.Front.Replied(c, 5)
-	for range 12 { // the peak of the first period is forgotten after five seconds
+	// The buffer's recorded peak is forgotten after five seconds, so twelve are enough for it to shrink.
+	for range 12 {
 		s.Advance(time.Second)
 	}
 	if c.ReplyCapacity != 1<<10 {

@@ -142,8 +142,8 @@ func (s *Storage) keptState() engine.SetAsideState {
 // standing returns the current replication id and offset, which change whenever the data does.
 func (s *server) standing() repl.Span { return repl.Span{ID: s.history.ID(), End: s.history.Offset()} }
 
-// room returns the set-aside folder, with its usage, its limits and the free disk space. It takes the engine lock
-// itself.
+// room returns the folder in which data is kept instead of being destroyed, with its usage, its limits and the free
+// disk space. The caller must not hold the engine lock.
 func (s *Storage) room() (folder setaside.Folder, room rule.Room) {
 	items, _ := s.ListKept() // If the folder cannot be listed, adding an item will fail too, and report the error.
 	s.Hold(func() {

@@ -28,7 +28,8 @@ func Fingerprint(address string) uint64 {
 // Source returns where the end of the history came from.
 func (h *History) Source() Source { return h.source }
 
-// SetSource records where the end of the history came from. A change of the replication id resets it.
+// SetSource records which primary sent the latest bytes of the replication stream. A change of the replication id
+// clears that record.
 func (h *History) SetSource(s Source) { h.source = s }
 
 // Written returns the offset at which the last write ends. Only idle bytes (Source.Idle) follow it.

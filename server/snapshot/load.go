@@ -448,7 +448,7 @@ func (l *loader) extend(it *rdb.Item, hash uint64) error {
 // pace applies a per-key delay, for tests. If one sleep overshoots, the next ones are shortened.
 type pace struct{ due time.Time }
 
-// paceLagMax is the most overshoot that a pace makes up for.
+// paceLagMax caps how much oversleeping a slowed load recovers by shortening its later sleeps.
 const paceLagMax = 20 * time.Millisecond
 
 // paceAsks is how often a load that is sleeping for KeyDelay checks whether the delay has changed, which ends the

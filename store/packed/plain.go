@@ -13,8 +13,8 @@ const PlainKeysMax = 512
 // of keys. Each key is the first of a group of stride elements.
 //
 // A plain listpack has 1 to PlainKeysMax keys, all distinct, and keys that spell numbers are encoded as numbers. No key
-// is longer than keyMax bytes, and no other element longer than valueMax. Keys are compared by hash, so about one plain
-// listpack in several thousand is wrongly rejected; the caller needs a slow path for those too.
+// is longer than keyMax bytes, and no other element longer than valueMax. Keys are compared by hash, so a plain
+// listpack is occasionally rejected, more often the more keys it has; the caller needs a slow path for those too.
 func Plain(listpack []byte, stride, keyMax, valueMax int) (keys int, ok bool) {
 	count, why := CheckListpack(listpack)
 	keys = count / stride
@@ -47,7 +47,7 @@ func Plain(listpack []byte, stride, keyMax, valueMax int) (keys int, ok bool) {
 	return keys, true
 }
 
-// fingerprints is a set of up to PlainKeysMax hashes, which it distinguishes by 26 bits of each.
+// fingerprints is a set of up to PlainKeysMax hashes, which it distinguishes by at most 25 bits of each.
 type fingerprints [2 * PlainKeysMax]uint16
 
 // add inserts a hash and reports whether it was new.

@@ -89,8 +89,8 @@ func (in *input) byte() (byte, error) {
 	return b, nil
 }
 
-// fill reads until n unread bytes are buffered. The block grows only as they arrive, so a false length costs no more
-// memory than the bytes that really follow it.
+// fill reads until n unread bytes are buffered. The block grows only as they arrive, so a false length costs memory
+// only in proportion to the bytes that really follow it.
 func (in *input) fill(n uint64) error {
 	if n > math.MaxInt64/4 {
 		return in.corrupt("a length of %d bytes", n)

@@ -17,7 +17,8 @@ const (
 	typeNamedStrings     Type = 31 // the hash's field names, then a string for each value
 	typeTemplateStrings  Type = 32 // the template's id, then a string for each value
 
-	namesInListpack = 0 // These are the layouts of a template's field names. One of these numbers precedes the names.
+	// A template's field names are preceded by the number of their layout.
+	namesInListpack = 0
 	namesAsStrings  = 1
 )
 

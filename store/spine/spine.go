@@ -4,10 +4,10 @@
 // counts each segment's elements, so that an element is found by index with a few additions, and a node by ID with two
 // binary searches.
 //
-//	root ──► directory: nodes, elements of each segment ──► segment: descriptors ──► node: free │ run │ free
+//	root ──► directory: counts per segment ──► segment: descriptors ──► node: free │ run │ free
 //
-// A node has spare space at both ends, so pushing at either end moves no other element. List ends its nodes exactly
-// where Valkey does, because OBJECT ENCODING, RDB files and their digests reveal that; see list.go.
+// A node has spare space at both ends, so pushing at either end moves no other element. List puts node boundaries
+// exactly where Valkey does, because OBJECT ENCODING, RDB files and their digests reveal them; see list.go.
 //
 // All of it lies in a mem.Arena, the root too. A Spine belongs to one goroutine at a time. Start with spine.go, then
 // node.go and list.go.

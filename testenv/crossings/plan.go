@@ -121,7 +121,8 @@ func inEveryManner(crossings []crossing) (all []crossing) {
 	return all
 }
 
-// selectCrossings returns the crossings that have all values in the comma-separated list.
+// selectCrossings returns the crossings (combinations of test dimensions) that include every dimension value in the
+// comma-separated list, such as "strict,crash".
 func selectCrossings(list string) ([]crossing, error) {
 	all := allCrossings()
 	if list == "" {

@@ -79,8 +79,8 @@ func TestDaemonize(t *testing.T) {
 	t.Run("a file that is a pipe", func(t *testing.T) { daemonize(t, "/dev/stdin") })
 }
 
-// daemonize starts a server in the background, with source as an argument that makes it read its configuration from
-// standard input.
+// daemonize tests a server that starts in the background. source is the argument that makes it read its configuration
+// from standard input.
 func daemonize(t *testing.T, source string) {
 	t.Helper()
 	cmd, socket := bareServer(t, source, "--daemonize", "yes", "--pidfile", "pid")

@@ -19,7 +19,7 @@ const (
 	demoKey    = "demo:written"
 	warmUp     = time.Second     // How long the client writes before the primary is killed.
 	failureMax = 2 * time.Minute // Time limit for writes to resume.
-	afterwards = 2 * time.Second // How long the client goes on after writes resume.
+	afterwards = 2 * time.Second // afterwards is how long the client keeps writing after writes have resumed.
 )
 
 // silent is a go-redis logger that discards its messages about lost connections.

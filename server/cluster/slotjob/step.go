@@ -27,7 +27,7 @@ type Now struct {
 
 	// TimeoutMs is how long the other end may be silent.
 	TimeoutMs int64
-	// PauseMs is the longest that the source pauses writes before it lets the target take over the slots.
+	// PauseMs is the longest that the source pauses writes while it waits for the target to take over the slots.
 	PauseMs int64
 	// BacklogBytesMax is the most bytes by which an export may lag when writes are paused to finish it. Negative means no
 	// limit.

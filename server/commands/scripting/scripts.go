@@ -74,8 +74,8 @@ func (s *Scripts) flushScripts() {
 // account reports the memory of the cached scripts and the libraries to the engine.
 func (s *Scripts) account() { s.server.Memory.SetScriptBytes(s.cache.bytes + s.functions.bytes) }
 
-// librariesChanged updates the memory accounting after libraries were added or removed, including the Lua values that
-// they hold.
+// librariesChanged updates the memory accounting after function libraries were added or removed. The Lua values that
+// they hold are recounted at the next query.
 func (s *Scripts) librariesChanged() {
 	s.functions.state.RootsDropped()
 	s.account()

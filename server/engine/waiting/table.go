@@ -246,8 +246,8 @@ func (t *Table) EndShutdownWaits(err error) {
 	}
 }
 
-// ServeReplicaWaits answers the clients whose wait for replicas is over. A command that waited for the replicas to run
-// it first (Route.Replicated) is run again instead.
+// ServeReplicaWaits answers the clients whose wait for replicas is over. CLUSTER SETSLOT waits because it runs on the
+// replicas first (Route.Replicated), so it gets no answer here: it is dispatched again, to run on this node.
 func (t *Table) ServeReplicaWaits(run Run) {
 	for _, w := range slices.Clone(t.replicas) {
 		cl := w.client

@@ -13,11 +13,11 @@ import (
 
 // Tracking has the keys that clients with CLIENT TRACKING have read since their last invalidation, each with the ids of
 // its readers. The table is a hidden database of sets in the store. It is therefore as compact as any set, invisible to
-// the garbage collector, counted as used memory, and freed in slices.
+// the garbage collector, counted as used memory, and freed incrementally.
 //
 // As in Valkey, all databases share the table, and it is not searched when a client leaves or switches tracking off.
-// That client's id is removed with the keys, or when a set has to grow. The table is emptied when the last tracking
-// client leaves.
+// That client's id stays until its key is invalidated. A set with about twice as many ids as there are clients is also
+// swept of the disconnected ones. The table is emptied when the last tracking client leaves.
 type Tracking struct {
 	front  *session.Front
 	store  *store.Store

@@ -75,7 +75,7 @@ type Reading uint8
 // The ways to interpret a path.
 const (
 	AsValkey Reading = iota
-	AsRedis          // as RedisJSON does; see redis.go
+	AsRedis          // AsRedis evaluates the path as RedisJSON does; see redis.go.
 )
 
 // Compile compiles a path.
