@@ -21,13 +21,13 @@ func TestSameKeysAsValkey(t *testing.T) {
 	gen, table := commandtest.NewGenerator(1), command.NewTable(families.All()...)
 	const newer = "9.2.0" // This version is newer than the Valkey under test.
 	lacking := []string{
-		"delex", "digest", "lmovem", "loadrdb", "xackdel", "xcfgset", "xdelex", "xidmprecord", "xnack", "zmove",
-		"zmovemember",
+		"delex", "digest", "lmovem", "loadrdb", "setaside", "slotmap", "xackdel", "xcfgset", "xdelex", "xidmprecord",
+		"xnack", "zmove", "zmovemember",
 	}
 	for id := range table.Len() {
 		d := *table.Decl(id)
-		ofSetAside := strings.HasPrefix(d.FullName, "setaside|")
-		if ofSetAside || d.IsContainer() || d.Name == "pfmerge" || d.Since == newer || slices.Contains(lacking, d.Name) {
+		container, _, _ := strings.Cut(d.FullName, "|")
+		if d.IsContainer() || d.Name == "pfmerge" || d.Since == newer || slices.Contains(lacking, container) {
 			continue
 		}
 		d.Args = slices.DeleteFunc(slices.Clone(d.Args), func(a command.Arg) bool { return a.Since == newer })
