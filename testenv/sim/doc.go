@@ -7,7 +7,8 @@
 // Everything that happens is an event in one heap ([virtual.World]), and everything random comes from one generator. A
 // run of a seed is therefore always the same, and a failure names the seed. Faults are injected while a fleet runs, in
 // half of the seeds even before its sentinels have met. Each step is checked. In the end everything is mended, and the
-// sentinels must agree on one primary and all be voters of one group.
+// sentinels must agree on one primary and all be members of one group, with learners only beside an odd number of
+// voters.
 //
 // # Faults
 //
@@ -180,7 +181,7 @@
 //	budget-holds    no automatic failover begins while as many as the budget allows lie within its window
 //	on-target       a FAILOVER TO that was answered with OK promotes that server or none
 //	no-false-crash  with crash-after, a primary whose process lives is still found down only after down-after
-//	one-answer      once all is mended, the sentinels are the voters of one group and name one primary, which all servers
+//	one-answer      once all is mended, the sentinels are members of one group and name one primary, which all servers
 //	                follow and are in sync with
 //	nothing-lost    strict: an acknowledged write builds on every value that a client has written or read before, and no
 //	                server gives up such a value for a full sync that lacks it
