@@ -78,7 +78,7 @@ func (m *Mover) adoptOpenSlots(text string) {
 		}
 		n, err := strconv.Atoi(number)
 		if !found || err != nil || n < 0 || n >= slot.Count {
-			m.Log.Warn().Str("entry", fmt.Sprintf("%.64q", entry)).
+			m.Log.Warn().Str("entry", fmt.Sprintf("%.64s", entry)).
 				Msg("The primary's snapshot has a malformed open slot, which is ignored")
 			continue
 		}

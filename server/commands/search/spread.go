@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -186,7 +185,7 @@ func (m *module) spreadLater(name string, send func(context.Context) (bool, erro
 		_, err := send(ctx)
 		close(done)
 		if err != nil {
-			m.warn("A transaction or script has changed a search index", session.LogText("index", strconv.Quote(name)),
+			m.warn("A transaction or script has changed a search index", session.LogText("index", name),
 				session.LogErr(err))
 		}
 	})
