@@ -14,7 +14,7 @@ type anchoring struct {
 	// held buffers the replies that follow the last anchor (committed checkpoint). The client must not see them yet: after
 	// a crash, the next primary could answer the same requests differently.
 	held bytequeue.Queue
-	// charged is this session's share of loop.surplus, the reply bytes that sessions buffer beyond their allowance.
+	// charged is this session's share of loop.surplus, the bytes that sessions buffer beyond their allowance.
 	charged int
 
 	// anchors is the last seen value of keep.Decoder.Anchors: how many anchors (committed checkpoints) the current server
@@ -69,14 +69,15 @@ func (s *session) deliverHeld(limit int) (n int) {
 	return n
 }
 
-// account updates the session's share of loop.surplus, the reply bytes buffered beyond each session's allowance.
+// account updates the session's share of loop.surplus, the bytes buffered beyond each session's allowance.
 // Replies withheld until their writes commit do not count against the flow-control window, so they can pile up beyond
 // it. They stay in the total until the client's socket has taken them.
 func (s *session) account() {
-	if s.charged == 0 && s.held.Unread() == 0 {
+	readAhead := max(s.requests.Unread()-aheadMax-readMax, 0) // Only a session between two servers has any.
+	if s.charged == 0 && s.held.Unread() == 0 && readAhead == 0 {
 		return
 	}
-	charge := max(s.held.Unread()+s.client.unsent.Unread()-heldAnywayMax, 0)
+	charge := readAhead + max(s.held.Unread()+s.client.unsent.Unread()-heldAnywayMax, 0)
 	s.loop.surplus += charge - s.charged
 	s.charged = charge
 }

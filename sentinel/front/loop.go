@@ -39,8 +39,8 @@ type loop struct {
 	// drain is nil until a drain begins.
 	drain *drainPlan
 
-	// surplus is the total, over all sessions, of the reply bytes that each buffers beyond its own allowance
-	// (heldAnywayMax); see session.account.
+	// surplus is the total, over all sessions, of the replies and unsent requests that each buffers beyond its own
+	// allowance, in bytes; see session.account.
 	surplus int
 	blocks  bytequeue.Pool
 	// input is the read buffer that all of the loop's wires share.

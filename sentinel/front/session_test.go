@@ -119,6 +119,31 @@ func TestClientThatLeavesBetweenServersIsNotResumed(t *testing.T) {
 	}
 }
 
+func TestWaitingSessionsShareOneLimit(t *testing.T) {
+	const count = 2 * surplusMax / detachedAheadMax
+	l, piece, buffered := new(loop), make([]byte, readMax), 0
+	var sessions []*session
+	for range count {
+		s := &session{loop: l, client: new(wire), search: new(search), loggedIn: true}
+		for s.wantsInput() {
+			s.requests.Push(&l.blocks, piece)
+			s.account()
+		}
+		buffered += s.requests.Unread()
+		sessions = append(sessions, s)
+	}
+	if buffered < surplusMax || buffered > surplusMax+count*(aheadMax+readMax) {
+		t.Errorf("the sessions buffer %d MiB", buffered>>20)
+	}
+	for _, s := range sessions {
+		s.requests.Clear(&l.blocks)
+		s.account()
+	}
+	if l.surplus != 0 {
+		t.Errorf("%d bytes are still charged", l.surplus)
+	}
+}
+
 // awaitDelivery waits until the peer's socket has received all that c has sent, its FIN included.
 func awaitDelivery(t *testing.T, c *net.TCPConn) {
 	t.Helper()
