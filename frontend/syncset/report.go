@@ -67,6 +67,10 @@ type Report struct {
 	// exactly what the server had when it stopped, and not an earlier snapshot.
 	Stopped bool
 
+	// Pristine is set if the process started without keys and has had none since, unlike one that was flushed. Older
+	// releases never set it.
+	Pristine bool
+
 	// Yields says that the server's release is new enough to understand the [Yield] order.
 	Yields bool
 
@@ -120,6 +124,9 @@ func (r Report) String() string {
 	if r.TakesHints {
 		text += " hints=true"
 	}
+	if r.Pristine {
+		text += " pristine=true"
+	}
 	// A replica outside the in-sync set chooses its own run id, so drop any that would make the report unparsable.
 	if slow := slices.DeleteFunc(slices.Clone(r.Slow), isNoToken); len(slow) > 0 {
 		text += " slow=" + strings.Join(slow, ",")
@@ -141,7 +148,7 @@ func ParseReport(text string) (Report, error) {
 	r := Report{
 		Run: f["run"], Data: f["data"], State: State(f["state"]),
 		Damaged: f["damaged"] == "true", Stopped: f["stopped"] == "true", Yields: f["yields"] == "true",
-		TakesHints: f["hints"] == "true",
+		TakesHints: f["hints"] == "true", Pristine: f["pristine"] == "true",
 	}
 	var errs [11]error
 	r.Min, errs[0] = strconv.Atoi(f["min"])

@@ -75,6 +75,11 @@ func TestGoldenReport(t *testing.T) {
 	if got, err = ParseReport(text); err != nil || !reflect.DeepEqual(got, want) || want.String() != text {
 		t.Errorf("read as %v (%v), written as %s", got, err, want)
 	}
+	want.Pristine = true
+	text += " pristine=true"
+	if got, err = ParseReport(text); err != nil || !reflect.DeepEqual(got, want) || want.String() != text {
+		t.Errorf("read as %v (%v), written as %s", got, err, want)
+	}
 	if _, err := ParseReport(strings.Replace(goldenReport, "offset=77 ", "", 1)); err == nil {
 		t.Error("a report without an offset is accepted")
 	}

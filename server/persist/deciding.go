@@ -22,7 +22,7 @@ func (s *Storage) stepAt(ev core.Event, now clock.Reading) (answer core.Answer) 
 		case core.AbortSave:
 			s.Jobs.Abort(ErrUnwanted, Save, Sync)
 		case core.DeductSaved:
-			s.engine.Keyspace.AddDirty(-a.Changes)
+			s.engine.Keyspace.SetDirty(s.engine.Keyspace.Dirty() - a.Changes)
 		case core.Rewrite:
 			s.startRewrite(a.First)
 		case core.AbortRewrite:

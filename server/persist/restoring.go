@@ -134,3 +134,6 @@ func (s *Storage) reloadFile(r engine.Reload) (snapshot.Loaded, bool, error) {
 	how.begin = func() { s.scripts.Replace(nil) }
 	return s.loader.replaceByFile(s.DataFile(), next, how)
 }
+
+// Pristine reports whether the server started without keys and has had none since. Nobody has emptied it on purpose.
+func (s *Storage) Pristine() bool { return s.Jobs.bornEmpty && !s.engine.Keyspace.EverChanged() }

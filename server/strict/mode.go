@@ -143,7 +143,7 @@ func (m *Mode) holdings() core.Data {
 	d := m.data()
 	d.Ancestry = m.history.Ancestry()
 	d.Idle = m.history.Source().Idle
-	d.Empty = m.Storage.Empty()
+	d.Empty, d.Pristine = m.Storage.Empty(), m.Storage.Pristine()
 	if m.history.Voided() && !d.Empty {
 		d.Damaged, d.Noted = true, m.history.Noted()
 	}

@@ -72,3 +72,33 @@ func TestStrictKeepsDataFromAnotherHistory(t *testing.T) {
 	testenv.Linked(t, keeper.admin)
 	kept(t, keeper.reader().Do("GET", "k"), "new")
 }
+
+// The sentinels prefer a replica's old keys to a pristine primary, so a server that was emptied on purpose is none.
+func TestEmptiedServerIsNotPristine(t *testing.T) {
+	t.Parallel()
+	for name, args := range map[string][]string{
+		"no files":           {"--save", ""},
+		"a flush that saves": {"--save", "3600 1"},
+		"a log":              {"--appendonly", "yes", "--appendfsync", "always"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := startStrict(t, append(args, "--min-sync-replicas", "0")...)
+			begins(t, n.admin.Do("SAVE"), "OK")
+			if !n.ask().Pristine {
+				t.Error("a new server is not pristine")
+			}
+			begins(t, n.admin.Do("SET", "key", "value"), "OK")
+			begins(t, n.admin.Do("FLUSHALL"), "OK")
+			if n.ask().Pristine {
+				t.Error("the server is pristine after a flush")
+			}
+			begins(t, n.admin.Do("SET", "key", "value"), "OK")
+			begins(t, n.admin.Do("SAVE"), "OK")
+			n.restart()
+			begins(t, n.admin.Do("FLUSHALL"), "OK")
+			if n.ask().Pristine {
+				t.Error("the server is pristine after a flush of what it has loaded")
+			}
+		})
+	}
+}

@@ -130,6 +130,7 @@ func (s *server) run() string { return s.strict.rules.Identity().Run }
 func (s *server) holdings() strict.Data {
 	d := s.last.place()
 	d.Empty = s.salvaged == nil && (s.last == nil || d.Empty)
+	d.Pristine = s.reborn && s.size == 0
 	d.Damaged = s.strict.damaged && d.Last.Number.IsZero() && !d.Empty
 	if d.Damaged {
 		d.Noted = s.strict.noted
@@ -247,6 +248,7 @@ func (s *server) obey(word string) string {
 	s.sync()
 	r := s.strict.rules.Report(s.holdings(), s.clock())
 	r.TakesHints = r.TakesHints && !s.strict.older
+	r.Pristine = r.Pristine && !s.strict.older
 	for _, o := range s.check.f.Servers {
 		if slices.Contains(r.Silent, o.run()) || slices.Contains(r.Slow, o.run()) || o == s && len(r.Silent) > 0 {
 			o.strict.silentUnder = r.Last.Number

@@ -160,9 +160,9 @@ func (o *Owner) list() {
 // from nothing and is still empty. c cannot report that itself unless it has tried to sync from this primary.
 func hasWhatWasLost(c *classify.Server, primary *observe.Server) bool {
 	begunAnew := primary.Role == observe.RolePrimary && primary.ReplID != "" && primary.ForkOffset <= 0
-	// StartedWithKeys is only this sentinel's memory. The server's own records also show a flush that it has not seen.
-	hadData := primary.StartedWithKeys || !primary.BegunEmpty || !primary.Report.Last.Number.IsZero()
-	empty := primary.Keys == 0 && !hadData && !primary.Loading
+	// Only the server can tell a lost disk from a flush, which may have come and gone between two of its replies.
+	neverHadData := primary.Report.Pristine && primary.Report.Last.Number.IsZero()
+	empty := neverHadData && primary.Keys == 0 && !primary.Loading
 	earlier := c.Lineage != classify.None && !c.MissedRestore && c.HistoryIn([]string{primary.ReplID}) == classify.None
 	return begunAnew && empty && earlier && c.Keys > 0
 }

@@ -57,8 +57,7 @@ func TestOnlyLostDataOutranksThePrimary(t *testing.T) {
 	for name, change := range map[string]func(pair){
 		"the primary has new keys":            func(p pair) { p.primary.Keys = 1 },
 		"the primary is loading":              func(p pair) { p.primary.Loading = true },
-		"a flush after a restart":             func(p pair) { p.primary.StartedWithKeys = true },
-		"an unseen flush of a loaded file":    func(p pair) { p.primary.BegunEmpty = false },
+		"a flush after a restart":             func(p pair) { p.primary.Report.Pristine = false },
 		"an unseen flush after strict mode":   func(p pair) { p.primary.Report.Last.Number = number(1) },
 		"a flush after a promotion":           func(p pair) { p.primary.ForkOffset = 100 },
 		"a flush that the replica has missed": func(p pair) { p.replica.ReplID = p.primary.ReplID },
@@ -69,7 +68,7 @@ func TestOnlyLostDataOutranksThePrimary(t *testing.T) {
 			&observe.Server{Info: observe.Info{Role: observe.RolePrimary, ReplID: "new"}},
 			&classify.Server{Server: &observe.Server{Info: observe.Info{ReplID: "old"}}},
 		}
-		p.primary.BegunEmpty = true
+		p.primary.Report.Pristine = true
 		p.replica.Keys = 5
 		if !hasWhatWasLost(p.replica, p.primary) {
 			t.Fatal("the empty primary outranks the replica")

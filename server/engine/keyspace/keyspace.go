@@ -46,6 +46,8 @@ type Keyspace struct {
 
 	// dirty counts the changes since the last save.
 	dirty int64
+	// wasDirty is set once a save or a load has taken changes out of dirty.
+	wasDirty bool
 }
 
 // New returns the keyspace of a store.
@@ -59,11 +61,17 @@ func New(o Options) *Keyspace {
 // Dirty is rdb_changes_since_last_save. A save lowers it, so it does not show whether a command has changed data.
 func (k *Keyspace) Dirty() int64 { return k.dirty }
 
-// AddDirty counts changes. A negative number subtracts those that have been saved.
+// AddDirty counts changes.
 func (k *Keyspace) AddDirty(changes int64) { k.dirty += changes }
 
-// SetDirty sets the count of unsaved changes (see Dirty), after a load.
-func (k *Keyspace) SetDirty(changes int64) { k.dirty = changes }
+// SetDirty sets the count of unsaved changes (see Dirty), after a save or a load.
+func (k *Keyspace) SetDirty(changes int64) {
+	k.wasDirty = k.EverChanged()
+	k.dirty = changes
+}
+
+// EverChanged reports whether any command has changed data in this process, a replayed one included.
+func (k *Keyspace) EverChanged() bool { return k.wasDirty || k.dirty != 0 }
 
 // Changed announces a key that has been written or deleted. by is the client's command that did it, or nil for the
 // server.

@@ -23,6 +23,8 @@ type Data struct {
 	Idle int64
 	// Empty is true if there is no key and no function.
 	Empty bool
+	// Pristine is true if the process started without keys and has had none since.
+	Pristine bool
 	// Damaged is true if the data has failed a check. Last is then zero.
 	Damaged bool
 
@@ -302,6 +304,7 @@ func (s *Server) Report(d Data, now time.Duration) syncset.Report {
 		Run: s.id.Run, Data: s.id.Data, Min: s.min, State: s.State(), Pledge: s.pledge, Last: d.Last, Offset: d.Offset,
 		Leased: s.Leased(now), HasAncestry: true, Ancestry: d.Ancestry, Stake: s.stake(d), Damaged: d.Damaged,
 		Noted: d.Noted, Unprotected: d.unprotected(), Stopped: s.stopped, Yields: true, TakesHints: true,
+		Pristine: d.Pristine,
 	}
 	if s.next != nil {
 		r.Next = s.next.Number
