@@ -5,7 +5,8 @@
 
 #include "valkeymodule.h"
 
-enum { FLAG_PRIMARY = 1 << 2, OPTION_ATOMIC_SLOT_MIGRATION = 1 << 5, WORK_MICROS_MAX = 150000, TICK_MICROS = 20000 };
+enum { FLAG_PRIMARY = 1 << 2, WORK_MICROS_MAX = 150000, TICK_MICROS = 20000 };
+enum { OPTION_ASYNC_LOAD = 1 << 2, OPTION_ATOMIC_SLOT_MIGRATION = 1 << 5 };
 
 struct request {
 	ValkeyModuleBlockedClient *client;
@@ -62,7 +63,8 @@ static void *tick(void *ctx) {
 
 int ValkeyModule_OnLoad(ValkeyModuleCtx *ctx, ValkeyModuleString **argv, int argc) {
 	if (ValkeyModule_Init(ctx, "worker", 1, VALKEYMODULE_APIVER_1)) return VALKEYMODULE_ERR;
-	ValkeyModule_SetModuleOptions(ctx, OPTION_ATOMIC_SLOT_MIGRATION);
+	// Without OPTION_ASYNC_LOAD a full sync goes through a file, for which a tight disk has no room.
+	ValkeyModule_SetModuleOptions(ctx, OPTION_ASYNC_LOAD | OPTION_ATOMIC_SLOT_MIGRATION);
 	pthread_t thread;
 	if (pthread_create(&thread, NULL, tick, ValkeyModule_GetDetachedThreadSafeContext(ctx))) return VALKEYMODULE_ERR;
 	return ValkeyModule_CreateCommand(ctx, "worker.sadd", sadd, "write", 1, 1, 1);
