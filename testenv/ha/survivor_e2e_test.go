@@ -55,3 +55,27 @@ func TestRunningOnOneServer(t *testing.T) {
 		})
 	}
 }
+
+// TestWritesAfterAPromotionByHand replaces a dead primary by hand while the sentinels are down. The other replica is
+// still in sync but lacks the new writes, so the sentinels leave the choice to the operator.
+func TestWritesAfterAPromotionByHand(t *testing.T) {
+	t.Parallel()
+	f := following(t, ha.Start(t, ha.Options{Lines: "appendonly yes\nmin-sync-replicas 1\n"}), "durability.md")
+	old, promoted := f.Servers[0], f.Servers[1]
+	f.write(old, "before")
+	f.awaitCopies("before")
+	f.Crash(t, append(slices.Clone(f.Sentinels), old)...)
+	f.ask(promoted, "CONFIG", "SET", "min-sync-replicas", "0")
+	f.ask(promoted, "REPLICAOF", "NO", "ONE")
+	f.write(promoted, "by hand")
+
+	f.must(f.Start(append(slices.Clone(f.Sentinels), old)...))
+	f.await("CKQUORUM names the promoted server", func() bool {
+		verdict := f.ask(f.Sentinels[0], "SENTINEL", "CKQUORUM", ha.Name)
+		return strings.Contains(verdict, "[sync-unfit]") && strings.Contains(verdict, promoted.Addr)
+	})
+	f.ask(promoted, "CONFIG", "SET", "min-sync-replicas", "1")
+	primary, _ := f.whole()
+	f.write(primary, "after")
+	f.awaitCopies("before", "by hand", "after")
+}
