@@ -29,10 +29,9 @@ var windows = map[testenv.Manner]int{repeating: 1, multiplexing: multiplexedMax}
 func (c crossing) repeats() bool { return windows[c.manner] > 0 }
 
 // mannerFits reports whether all servers of a trial are expected to cope with the way its clients send requests
-// (c.manner). An earlier release may drop the requests that follow a large value, and a tight disk has no room to log
-// such values.
+// (c.manner). A tight disk has no room to log large values.
 func (c crossing) mannerFits() bool {
-	return c.manner != testenv.LargeValues || c.state.needs != needsRelease && c.state.name != tightDisk
+	return c.manner != testenv.LargeValues || c.state.name != tightDisk
 }
 
 // prepareManner builds the large requests that precede each batch (see [testenv.Ballast]), if the trial sends in the

@@ -35,18 +35,11 @@ func (c crossing) keepsWrites() bool {
 	case killsAll:
 		return c.persistence == aofAlways && c.mode.isStrict()
 	case killsPrimary:
-		// A write reaches the socket of a replica that keeps up before the client gets its reply. The last release does not
-		// promise that with several event loops.
-		return c.mode.isStrict() || !c.state.fault && c.state.needs != needsRelease
+		// A write reaches the socket of a replica that keeps up before the client gets its reply.
+		return c.mode.isStrict() || !c.state.fault
 	default:
 		return c.mode.isStrict()
 	}
-}
-
-// failsUnderLastRelease reports whether this trial would hit a known defect if the previous release ran the primary, so
-// that release must start as a replica. It writes no checksums, and lets a module's thread write during a hand-over.
-func (c crossing) failsUnderLastRelease() bool {
-	return c.state.needs == needsRelease && (c.event.name == damagedRestart || c.feature.needs == needsModules)
 }
 
 // servesThroughEvent reports whether a fleet that serves in the trial's starting state must also serve after the event,
@@ -72,8 +65,8 @@ func (c crossing) dropsAbandoned() bool { return c.isSteady() && c.state.needs !
 func (c crossing) keepsCounters() bool { return c.keepsWrites() && c.event.name != restoration }
 
 // keepsSessions reports whether a client of the front port must notice nothing but a pause. That requires a new primary
-// that has replicated the old one without a break, and runs the current release.
+// that has replicated the old one without a break.
 func (c crossing) keepsSessions() bool {
 	followed := c.event.harm != killsAll && c.event.name != restoration
-	return followed && !c.state.fault && c.state.needs != needsRelease
+	return followed && !c.state.fault
 }

@@ -23,10 +23,9 @@ type shardedFleet struct {
 	cluster    ha.StrictCluster
 }
 
-// canBeSharded reports whether the trial's other settings allow a strict cluster. Shards need append-only files, and
-// the previous release cannot run a shard.
+// canBeSharded reports whether the trial's other settings allow a strict cluster. Shards need append-only files.
 func (c crossing) canBeSharded() bool {
-	return (c.persistence == aofEverysec || c.persistence == aofAlways) && c.state.needs != needsRelease
+	return c.persistence == aofEverysec || c.persistence == aofAlways
 }
 
 func newShardedFleet(t *trial) (topology, error) {

@@ -145,7 +145,7 @@ func (t *trial) create() (err error) {
 	}
 	t.first = t.copies[0]
 	t.victim = t.copies[1]
-	if t.state.anyVictim && !t.failsUnderLastRelease() {
+	if t.state.anyVictim {
 		t.victim = t.copies[t.draw("victim", 2)]
 	}
 	t.say("the primary is %s, and the state's victim %s", t.first.Name, t.victim.Name)
