@@ -135,6 +135,10 @@ func (w *watch) welcomes(p *observe.Peer) bool {
 	return w.fleet.Includes(p.View.Addr) || lost && (p.Stock() || w.fleet.Standing.Has(p.ID))
 }
 
+// loadingPeriod is how often a deposed primary is asked whether it still loads. It can be demoted only afterwards, and
+// the writes that it takes before that are lost.
+const loadingPeriod = 50 * time.Millisecond
+
 // infoPeriod is how often a server is asked for INFO: every ten seconds in a healthy fleet, every second in a degraded
 // or strict one, and down to every 10 ms in a failover.
 func (w *watch) infoPeriod(s *classify.Server) time.Duration {
@@ -154,6 +158,9 @@ func (w *watch) infoPeriod(s *classify.Server) time.Duration {
 	}
 	if s.InfoSent < f.FreshAfter || s.InfoAsked < f.MovedAt && f.HasDeposed(s.Server) {
 		return 0
+	}
+	if s.Deposed && s.Loading && !s.Down() {
+		return loadingPeriod
 	}
 	troubled := f.Primary.Down() || f.AgreedDown() || f.Failover() != nil
 	odd := s.LinkDown != 0 || s.Role == observe.RolePrimary || s.Troubles[observe.AskingInfo].Found() || s.UsersInDoubt()

@@ -79,6 +79,8 @@ func (c *Corrector) needs(s *classify.Server) string {
 	case !s.Informed():
 		// Wait for INFO on the new connection. Another sentinel's order may have closed the old one, and a second order would
 		// disconnect the clients again.
+	case s.Deposed && s.Loading:
+		// The server would refuse the order, and then take writes until the next one is due.
 	case s.Deposed:
 		return "+convert-to-slave"
 	case s.Hidden, f.Failover() != nil, f.Tilted, !sane, !fresh:
