@@ -126,6 +126,10 @@ func (f *sentinelFleet) configureServer(s *shard, h *lab.Host) error {
 	if !f.lazySync {
 		text += "appendfsync always\n"
 	}
+	if f.mode == async {
+		// As in the shipped files. A primary that is replaced while it restarts would take writes that are then lost.
+		text += "shutdown-on-sigterm failover\n"
+	}
 	server := s.view.Servers[slices.Index(s.servers, h)]
 	return configure(h, serverPort, s.view.Options.ServerConfig(server, s.view.Servers[0])+text)
 }
