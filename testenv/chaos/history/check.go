@@ -6,6 +6,7 @@ import (
 	"io"
 	"maps"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/anishathalye/porcupine"
@@ -31,7 +32,7 @@ func Check(ctx context.Context, operations []Operation, limit time.Duration) Ver
 	for _, object := range slices.Sorted(maps.Keys(objects)) {
 		result := porcupine.Unknown
 		if ctx.Err() == nil {
-			result = porcupine.CheckOperationsTimeout(model, translate(objects[object]), limit)
+			result = porcupine.CheckOperationsTimeout(model, translate(unifyUnseen(objects[object])), limit)
 		}
 		switch result {
 		case porcupine.Ok:
@@ -50,6 +51,25 @@ func Draw(w io.Writer, operations []Operation, object string, limit time.Duratio
 	own := slices.DeleteFunc(slices.Clone(operations), func(o Operation) bool { return o.Object != object })
 	_, info := porcupine.CheckOperationsVerbose(model, translate(own), limit)
 	return porcupine.Visualize(model, info, w)
+}
+
+// unifyUnseen gives one value to all pushes whose values occur in no reply. No client could tell their orders apart, so
+// the verdict stays the same, and the search need not try each order.
+func unifyUnseen(operations []Operation) []Operation {
+	seen := map[string]bool{}
+	for _, o := range operations {
+		for _, value := range o.Reply {
+			seen[value] = true
+		}
+	}
+	isUnseen := func(o Operation) bool { return o.Action.Verb == Push && !seen[strconv.FormatInt(o.Action.Value, 10)] }
+	first, unified := slices.IndexFunc(operations, isUnseen), slices.Clone(operations)
+	for i, o := range operations {
+		if isUnseen(o) {
+			unified[i].Action = operations[first].Action
+		}
+	}
+	return unified
 }
 
 // translate converts operations for porcupine. It drops those that cannot have had an effect, and makes each write of

@@ -72,6 +72,22 @@ func TestObjectsAreJudgedApart(t *testing.T) {
 	}
 }
 
+// Twelve pushes have 479 million orders.
+func TestPushesThatNobodySawAreDecided(t *testing.T) {
+	var h []Operation
+	for n := range int64(12) {
+		h = append(h, op(0, 1, Push, 100+n).as(Unknown))
+	}
+	h = append(h, op(2, 3, Push, 7, "2"), op(4, 5, Range, 0, "111", "7"))
+	if got := Check(t.Context(), h, time.Minute); got.Linearizable != 1 {
+		t.Errorf("one push lands: %+v", got)
+	}
+	h = append(h, op(6, 7, Range, 0, "111", "7", "100", "100"))
+	if got := Check(t.Context(), h, time.Minute); got.Illegal == nil {
+		t.Errorf("a push lands twice: %+v", got)
+	}
+}
+
 func TestOutOfTimeIsNoPass(t *testing.T) {
 	var hard []Operation // a refutation must try every order of the pushes
 	for n := range int64(40) {
