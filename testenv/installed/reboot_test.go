@@ -27,7 +27,7 @@ func TestFleetSurvivesReboots(t *testing.T) {
 
 	lost := s.hosts[s.primary()]
 	docker(t, "kill", lost.id)
-	l.check("the loss of the primary's machine")
+	l.checkWithoutMachine("the loss of the primary's machine")
 	s.hosts = slices.DeleteFunc(s.hosts, func(h host) bool { return h == lost })
 	l.wantFrontPorts()
 }
@@ -39,9 +39,17 @@ func (l life) rebootPrimary() {
 	if !slices.ContainsFunc(l.hosts, isPrimary) {
 		l.t.Error("the machine has shut down without a hand-over")
 	}
-	l.check("the shutdown of the primary's machine")
+	l.checkWithoutMachine("the shutdown of the primary's machine")
 	old.switchOn()
 	l.wantRestored("a reboot")
+}
+
+// checkWithoutMachine checks the writes with a new client. go-redis never leaves a sentinel to which its dials time
+// out, so the former client may not find the new primary (docs/clients.md).
+func (l life) checkWithoutMachine(after string) {
+	l.t.Helper()
+	l.use(l.site.client())
+	l.check(after)
 }
 
 func (l life) cutPowerAndDelayAddresses() {
