@@ -115,7 +115,8 @@ func TestFirstFiveMinutes(t *testing.T) {
 	run := func(command string) string {
 		cmd := exec.Command("sh", "-c", strings.ReplaceAll(command, "6479", port))
 		cmd.Dir = "../.."
-		cmd.Env = append(os.Environ(), "ARGS="+fleet)
+		// With VALKEY from the environment or a calling make, `make up` would start stock programs.
+		cmd.Env = append(os.Environ(), "ARGS="+fleet, "VALKEY=", "MAKEFLAGS=")
 		out, err := cmd.CombinedOutput()
 		if err != nil {
 			t.Errorf("%s: %v\n%s", command, err, out)
