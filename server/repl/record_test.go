@@ -18,6 +18,15 @@ func underASet() *History {
 	return h
 }
 
+func TestNoSetNamesAServerThatHasLostData(t *testing.T) {
+	h := underASet()
+	before := h.Holder()
+	h.Void()
+	if now := h.Holder(); now.Run == before.Run || now.Data == before.Data {
+		t.Errorf("the server was %+v, and is %+v", before, now)
+	}
+}
+
 func TestPrimaryKnowsItsLastWrite(t *testing.T) {
 	h := underASet()
 	written := h.Offset()

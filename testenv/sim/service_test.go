@@ -90,5 +90,6 @@ func TestDriverFindsItsNewPrimaryDown(t *testing.T) {
 	old.kill()
 	next := f.writesFlow("the first failover", 5*time.Second)
 	f.killServer(next, 0, withNone)
-	f.must(t, f.Until(5*time.Second, func() bool { return f.check.promotions == 2 }), "the empty primary stays")
+	const atOnce = 100 * time.Millisecond // A driver that overlooks the restart replaces the primary too, but later.
+	f.must(t, f.Until(atOnce, func() bool { return f.check.promotions == 2 }), "the empty primary stays")
 }
