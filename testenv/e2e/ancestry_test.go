@@ -73,7 +73,7 @@ func TestStrictKeepsDataFromAnotherHistory(t *testing.T) {
 	kept(t, keeper.reader().Do("GET", "k"), "new")
 }
 
-// The sentinels prefer a replica's old keys to a pristine primary, so a server that was emptied on purpose is none.
+// A flushed server must not report that it is pristine, or the sentinels would prefer a replica's old keys to it.
 func TestEmptiedServerIsNotPristine(t *testing.T) {
 	t.Parallel()
 	for name, args := range map[string][]string{
