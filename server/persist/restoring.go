@@ -135,5 +135,5 @@ func (s *Storage) reloadFile(r engine.Reload) (snapshot.Loaded, bool, error) {
 	return s.loader.replaceByFile(s.DataFile(), next, how)
 }
 
-// Pristine reports whether the server started without keys and has had none since. Nobody has emptied it on purpose.
+// Pristine reports whether this process started without keys and has had none since.
 func (s *Storage) Pristine() bool { return s.Jobs.bornEmpty && !s.engine.Keyspace.EverChanged() }
