@@ -107,6 +107,9 @@ func (r request) startFailover(ev StartFailover, rehearsed bool) {
 	choice := r.chooser.Choose(0, ev.Force).Only(ev.Target)
 	obstacle := r.owner.Obstacle().Kind
 	choosesData := len(r.owner.Diverged()) > 0 || obstacle == warning.SyncDamaged || obstacle == warning.SyncUnfit
+	rehearse := func() {
+		r.rehearsal.Await(failover.RequestRehearsalMax, func() { r.then(func() { r.startFailover(ev, true) })(nil) })
+	}
 	switch why := failover.WhyNoSwitchover(f.Primary); {
 	case ev.Force && targeted && !choosesData:
 		r.answer(ErrForcedTarget, "")
@@ -120,6 +123,8 @@ func (r request) startFailover(ev StartFailover, rehearsed bool) {
 		r.answer(ErrOlderMember, "")
 	case ev.Force && choosesData:
 		r.forceClaim(ev.Target)
+	case choice.Best == nil && !rehearsed && !ev.Force && !r.cutOff():
+		rehearse() // A dry run reads INFO again. A replica may have become fit since the last, as by finishing a sync.
 	case targeted && choice.Best == nil:
 		r.answer(ErrNoGoodReplica, warning.UnfitTarget.With(ev.Target.String(), choice.Unfit).String())
 	case ev.Force && r.owner.Promised() && choice.Best == nil:
@@ -133,7 +138,7 @@ func (r request) startFailover(ev StartFailover, rehearsed bool) {
 	case !kind.TriesSwitchover() || why != "":
 		r.proposeFailover(kind, choice, targeted)
 	case !rehearsed:
-		r.rehearsal.Await(failover.RequestRehearsalMax, func() { r.then(func() { r.startFailover(ev, true) })(nil) })
+		rehearse()
 	default:
 		if plan := failover.NewPlan(r.rehearsal, choice); plan.Refusal.Found() {
 			r.answer(ErrNoGoodReplica, plan.Refusal.String())
