@@ -14,8 +14,10 @@ type anchoring struct {
 	// held buffers the replies that follow the last anchor (committed checkpoint). The client must not see them yet: after
 	// a crash, the next primary could answer the same requests differently.
 	held bytequeue.Queue
-	// charged is this session's share of loop.surplus, the bytes that sessions buffer beyond their allowance.
+	// charged is this session's share of loop.surplus, the reply bytes that sessions buffer beyond their allowance.
 	charged int
+	// readAhead is this session's share of loop.readAhead.
+	readAhead int
 
 	// anchors is the last seen value of keep.Decoder.Anchors: how many anchors (committed checkpoints) the current server
 	// has sent.
@@ -69,15 +71,17 @@ func (s *session) deliverHeld(limit int) (n int) {
 	return n
 }
 
-// account updates the session's share of loop.surplus, the bytes buffered beyond each session's allowance.
+// account updates the session's shares of loop.readAhead and loop.surplus.
 // Replies withheld until their writes commit do not count against the flow-control window, so they can pile up beyond
 // it. They stay in the total until the client's socket has taken them.
 func (s *session) account() {
 	readAhead := max(s.requests.Unread()-aheadMax-readMax, 0) // Only a session between two servers has any.
-	if s.charged == 0 && s.held.Unread() == 0 && readAhead == 0 {
+	s.loop.readAhead += readAhead - s.readAhead
+	s.readAhead = readAhead
+	if s.charged == 0 && s.held.Unread() == 0 {
 		return
 	}
-	charge := readAhead + max(s.held.Unread()+s.client.unsent.Unread()-heldAnywayMax, 0)
+	charge := max(s.held.Unread()+s.client.unsent.Unread()-heldAnywayMax, 0)
 	s.loop.surplus += charge - s.charged
 	s.charged = charge
 }

@@ -42,9 +42,10 @@ const (
 	readMax = 256 << 10
 	// aheadMax is the number of unsent request bytes at which a session stops reading from its client.
 	aheadMax = 64 << 10
-	// detachedAheadMax replaces aheadMax while a session is between two servers and its loop is within surplusMax. A
+	// detachedAheadMax replaces aheadMax while a session is between two servers and its loop is within readAheadMax. A
 	// client's hang-up travels behind its requests, so it shows only if they are read.
 	detachedAheadMax = 16 << 20
+	readAheadMax     = 128 << 20
 	// strangerMax replaces readMax and keep.CarriedMax for a client that has not logged in.
 	strangerMax = 64 << 10
 	// refusalBytesMax is the most bytes read of a server's error reply during a handshake.

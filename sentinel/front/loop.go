@@ -39,10 +39,13 @@ type loop struct {
 	// drain is nil until a drain begins.
 	drain *drainPlan
 
-	// surplus is the total, over all sessions, of the replies and unsent requests that each buffers beyond its own
-	// allowance, in bytes; see session.account.
+	// surplus is the total, over all sessions, of the reply bytes that each buffers beyond its own allowance
+	// (heldAnywayMax); see session.account.
 	surplus int
-	blocks  bytequeue.Pool
+	// readAhead is like surplus, for unsent requests. It has a limit of its own, so that waiting sessions never cost
+	// the others their cover against a crash.
+	readAhead int
+	blocks    bytequeue.Pool
 	// input is the read buffer that all of the loop's wires share.
 	input []byte
 	// outgoing is the scratch buffer in which an ownLink collects requests for a write.

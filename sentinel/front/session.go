@@ -124,7 +124,7 @@ func (s *session) serve(readable bool) {
 // wantsInput reports whether to read from the client. Not reading applies backpressure, as a busy server would.
 func (s *session) wantsInput() bool {
 	limit := aheadMax
-	if s.loggedIn && (s.search != nil || s.farewell != nil) && s.loop.surplus <= surplusMax {
+	if s.loggedIn && (s.search != nil || s.farewell != nil) && s.loop.readAhead <= readAheadMax {
 		limit = detachedAheadMax
 	}
 	return s.phase == closing || s.requests.Unread() < limit || s.mustHoldRequests()

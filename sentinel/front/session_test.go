@@ -120,7 +120,7 @@ func TestClientThatLeavesBetweenServersIsNotResumed(t *testing.T) {
 }
 
 func TestWaitingSessionsShareOneLimit(t *testing.T) {
-	const count = 2 * surplusMax / detachedAheadMax
+	const count = 2 * readAheadMax / detachedAheadMax
 	l, piece, buffered := new(loop), make([]byte, readMax), 0
 	var sessions []*session
 	for range count {
@@ -132,15 +132,18 @@ func TestWaitingSessionsShareOneLimit(t *testing.T) {
 		buffered += s.requests.Unread()
 		sessions = append(sessions, s)
 	}
-	if buffered < surplusMax || buffered > surplusMax+count*(aheadMax+readMax) {
+	if buffered < readAheadMax || buffered > readAheadMax+count*(aheadMax+readMax) {
 		t.Errorf("the sessions buffer %d MiB", buffered>>20)
+	}
+	if l.surplus != 0 {
+		t.Errorf("requests have taken %d bytes from the limit of held replies", l.surplus)
 	}
 	for _, s := range sessions {
 		s.requests.Clear(&l.blocks)
 		s.account()
 	}
-	if l.surplus != 0 {
-		t.Errorf("%d bytes are still charged", l.surplus)
+	if l.readAhead != 0 {
+		t.Errorf("%d bytes are still charged", l.readAhead)
 	}
 }
 
