@@ -57,10 +57,13 @@ func (h host) CancelShutdown() bool {
 func (s *Server) ending() core.Ending {
 	return core.Ending{
 		Signalled: s.shutdown.signal.Load() != 0,
-		Lagging:   s.primary.Lagging() || s.sessions.Leaving() || s.movesSlots() || s.redirectsClients(),
+		Lagging:   s.primary.Lagging() || s.sendsClientsAway() || s.movesSlots(),
 		Scripting: s.engine.Busy(), Loading: s.storage.Partial(), Paused: s.engine.Switches.CronPaused,
 	}
 }
+
+// sendsClientsAway reports whether front ports or cluster clients are still being directed to another server.
+func (s *Server) sendsClientsAway() bool { return s.sessions.Leaving() || s.redirectsClients() }
 
 // prepareShutdown ends the server, or begins to wait for its replicas.
 func (s *Server) prepareShutdown(o engine.ShutdownOptions, by string) (waits bool, err error) {
@@ -83,8 +86,8 @@ func (s *Server) prepareShutdown(o engine.ShutdownOptions, by string) (waits boo
 		return false, s.finishShutdown()
 	}
 	// A former primary keeps applying the new primary's stream, since in strict mode the new primary waits for its
-	// acknowledgements.
-	if s.replica.On() && len(s.engine.Repl.Replicas()) == 0 && !s.movesSlots() {
+	// acknowledgements, and for those of a replica that the sentinels have yet to turn away from this server.
+	if s.replica.On() && s.sendsClientsAway() && !s.movesSlots() {
 		s.log.Info().Msg("Shutdown: waiting for front ports and clients to turn to the new primary")
 		return true, nil
 	}
