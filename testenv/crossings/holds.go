@@ -17,15 +17,23 @@ const (
 )
 
 func pauseWrites(t *trial) error {
-	if _, err := t.first.server.ask("CLIENT", "PAUSE", patience.Milliseconds(), "WRITE"); err != nil {
+	var primary *machine // A primary whose disk is slow may have handed its role over.
+	if err := t.await(patience, func() (err error) {
+		if primary, err = t.topology.locate(); err == nil {
+			_, err = primary.server.ask("CLIENT", "PAUSE", patience.Milliseconds(), "WRITE")
+		}
+		return err
+	}); err != nil {
 		return err
 	}
 	t.held.From = t.now()
 	pause(t.ctx, pauseTime)
 	t.held.Until = t.now()
 	pause(t.ctx, loadTime) // The server needs time to notice the connections that have just been closed.
-	_, err := t.first.server.ask("CLIENT", "UNPAUSE")
-	return err
+	return t.await(patience, func() error {
+		_, err := primary.server.ask("CLIENT", "UNPAUSE")
+		return err
+	})
 }
 
 func requireReplica(t *trial) error { return t.setEverywhere("min-replicas-to-write", 1) }
