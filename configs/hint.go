@@ -180,7 +180,7 @@ func numberHint(k lineKind, args []string) string {
 		return sizeRule
 	}
 	switch k.(type) {
-	case millis:
+	case millis, recoveryTime:
 		return "Write a whole number of milliseconds, without a unit."
 	case number, clamped:
 		return "Write a whole number, without a unit, separators or leading zeros."

@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"valkey/frontend/timers"
 )
 
 //go:generate go test -count=1 -run ^TestSample -update .
@@ -186,6 +188,8 @@ func valuesOf(t *testing.T, k lineKind) string {
 	switch k := k.(type) {
 	case number:
 		values = numberValues(k)
+	case recoveryTime:
+		values = "0, or " + span(timers.RecoverWithinMin.Milliseconds(), timers.RecoverWithinMax.Milliseconds())
 	case millis:
 		values = span(k.low, math.MaxInt64)
 	case kind:

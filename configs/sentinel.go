@@ -49,6 +49,7 @@ type MonitoredPrimary struct {
 	// Settings that a stock sentinel does not know; zero is off.
 	MaxLagBytes    int64
 	CrashAfter     time.Duration
+	RecoverWithin  time.Duration
 	FailoverBudget Budget
 
 	ConfigEpoch uint64

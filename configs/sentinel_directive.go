@@ -33,8 +33,8 @@ type SentinelDirective struct {
 	// drops makes loading skip the line if it is invalid, since the sentinel can rediscover that information.
 	drops bool
 
-	// mutable marks a directive that stock Sentinel lacks and that SENTINEL CONFIG SET changes. Only the file remembers
-	// that change, so the line is added although stock Sentinel would refuse it.
+	// mutable marks a directive that stock Sentinel lacks, and whose change by a command must survive a restart. Its line
+	// is added although stock Sentinel would refuse it.
 	mutable bool
 }
 
@@ -105,7 +105,7 @@ func (s *Sentinel) rewriteSentinel(r *rewriter) {
 			for i := range s.Primaries {
 				for _, d := range rows {
 					if d.phase != phaseGlobal {
-						d.put(r, s, &s.Primaries[i], !d.Own || inFile[d])
+						d.put(r, s, &s.Primaries[i], !d.Own || d.mutable || inFile[d])
 					}
 				}
 			}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"valkey/frontend/timers"
 	"valkey/internal/hosts"
 )
 
@@ -51,6 +52,18 @@ func (k millis) set(field any, args []string) error {
 func (k millis) lines(field any) []line {
 	v := *field.(*time.Duration)
 	return []line{{strconv.FormatInt(v.Milliseconds(), 10), v != k.def}}
+}
+
+const errRecoveryTime = refusal("A recovery time is 500 to 3600000 milliseconds, or 0 for none.")
+
+// recoveryTime is the kind of recover-within-milliseconds.
+type recoveryTime struct{ millis }
+
+func (k recoveryTime) set(field any, args []string) error {
+	if ms, ok := parseInt(args[0]); !ok || !timers.IsRecoveryTime(ms) {
+		return errRecoveryTime
+	}
+	return k.millis.set(field, args)
 }
 
 // The limits of a failover budget.

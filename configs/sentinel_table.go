@@ -100,10 +100,16 @@ func sentinelWatch() []SentinelDirective {
 			kind:  number{0, 0, math.MaxInt64, memory},
 			field: ofPrimary(func(p *MonitoredPrimary) any { return &p.MaxLagBytes }),
 			Doc:   "Maximum replication lag, in bytes, of a replica that may be promoted; 0 means no limit."},
+		{Name: "recover-within-milliseconds", Form: "mymaster 1500", Own: true, mutable: true, words: oneWord,
+			phase: phasePrimary, kind: recoveryTime{},
+			field: ofPrimary(func(p *MonitoredPrimary) any { return &p.RecoverWithin }),
+			Doc: "Longest time for which a single fault may hold a client, from 500 milliseconds up. All timeouts of fault " +
+				"detection follow from it, and only a busy primary still has down-after-milliseconds. The default, 0, " +
+				"means none."},
 		{Name: "crash-after-milliseconds", Form: "mymaster 200", Own: true, words: oneWord, phase: phasePrimary,
 			kind: millis{0, 0}, field: ofPrimary(func(p *MonitoredPrimary) any { return &p.CrashAfter }),
 			Doc: "Milliseconds after which a primary is considered down if it refuses connections and its replicas " +
-				"have lost their links. The default, 0, always waits for down-after-milliseconds."},
+				"have lost their links. The default, 0, leaves that to recover-within-milliseconds, if that is set."},
 		{Name: "failover-budget", Form: "mymaster 3 3600", Own: true, words: []int{2}, phase: phasePrimary,
 			kind: budget{}, field: ofPrimary(func(p *MonitoredPrimary) any { return &p.FailoverBudget }),
 			Doc: "Maximum number of automatic failovers, up to 32, within a number of seconds. The default, 0 0, means " +

@@ -16,6 +16,7 @@ import (
 // primary's record and in SENTINEL SET.
 var copiedOptions = []string{
 	"quorum", "down-after-milliseconds", "failover-timeout", "parallel-syncs", "max-lag-bytes", "crash-after-milliseconds",
+	"recover-within-milliseconds",
 }
 
 // watch is the part of shard add that makes the sentinels monitor the new shard.

@@ -8,6 +8,7 @@ import (
 	"time"
 	"unicode"
 
+	"valkey/frontend/timers"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor/env"
 	"valkey/sentinel/monitor/failover"
@@ -204,6 +205,11 @@ func (w *watch) setOne(o Option) error {
 		}
 		defer warnUnsaved(f, o.Name, &c.CrashAfter, c.CrashAfter)
 		return setNumber(&c.CrashAfter, o.Value, 0, millisecondsMax, time.Millisecond)
+	case "recover-within-milliseconds":
+		for s := range f.Servers {
+			s.Review()
+		}
+		return setRecoveryTime(&c.RecoverWithin, o.Value)
 	case "failover-budget":
 		defer warnUnsaved(f, o.Name, &c.Budget, c.Budget)
 		return setBudget(&c.Budget, o.Value, o.Value2)
@@ -230,6 +236,15 @@ func warnUnsaved[T comparable](f *observe.Fleet, name string, setting *T, was T)
 	if off := *new(T); was == off && *setting != off {
 		f.Log(warning.NotSaved.With(strings.ToLower(name), f.Name))
 	}
+}
+
+func setRecoveryTime(setting *time.Duration, value string) error {
+	ms, err := strconv.ParseInt(value, 10, 64)
+	if err != nil || !timers.IsRecoveryTime(ms) {
+		return ErrBadValue
+	}
+	*setting = time.Duration(ms) * time.Millisecond
+	return nil
 }
 
 // setBudget parses a limit of failovers per window of seconds into budget. A limit of 0 removes the budget.

@@ -159,6 +159,9 @@ func (w *watch) primaryRecord() []Field {
 	if c.MaxLagBytes != 0 {
 		r.number("max-lag-bytes", int64(c.MaxLagBytes))
 	}
+	if c.RecoverWithin != 0 {
+		r.duration("recover-within-milliseconds", c.RecoverWithin)
+	}
 	r.addControl(w.control())
 	w.addSet(r)
 	w.addShard(r)

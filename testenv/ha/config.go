@@ -40,6 +40,8 @@ type Options struct {
 	FrontArguments []string `json:",omitempty"`
 	// CrashAfter is the sentinels' crash-after-milliseconds. Zero leaves that directive out.
 	CrashAfter time.Duration `json:",omitempty"`
+	// RecoverWithin is the sentinels' recover-within-milliseconds. Zero leaves that directive out.
+	RecoverWithin time.Duration `json:",omitempty"`
 	// Place moves a new node to another network, by setting its Addr, Dial and Enter. Nil leaves all nodes on loopback.
 	Place func(*Node) `json:"-"`
 }
@@ -87,6 +89,9 @@ func (o Options) SentinelConfig(primary *Node) string {
 // Watch returns all of a sentinel's directives that concern one primary.
 func (o Options) Watch(name string, primary *Node) string {
 	text := o.Monitor(name, primary) + "sentinel failover-timeout " + name + " 10000\n"
+	if o.RecoverWithin != 0 {
+		text += fmt.Sprintf("sentinel recover-within-milliseconds %s %d\n", name, o.RecoverWithin.Milliseconds())
+	}
 	if o.CrashAfter != 0 {
 		text += fmt.Sprintf("sentinel crash-after-milliseconds %s %d\n", name, o.CrashAfter.Milliseconds())
 	}

@@ -40,7 +40,7 @@ var anyRoom = []string{
 	"internal/invariant", "internal/double", "internal/glob", "internal/hosts", "internal/integer", "internal/slot",
 	"internal/splitmix", "internal/textfile", "internal/wake", "internal/golden", "internal/crmath", "internal/searched",
 	"internal/clock", "frontend/syncset", "frontend/outlook", "frontend/keep", "frontend/netloop/flow",
-	"frontend/mux", "internal/bytequeue",
+	"frontend/mux", "frontend/timers", "internal/bytequeue",
 }
 
 // controlPlane and dataPlane must not import each other. They share only frontend, configs and testenv.
@@ -120,6 +120,7 @@ var rooms = []room{
 	{path: "frontend/resp", floor: 0, may: []string{}, pure: true},
 	{path: "frontend/mux", floor: 0, may: []string{}, pure: true},
 	{path: "frontend/outlook", floor: 0, may: []string{}, pure: true},
+	{path: "frontend/timers", floor: 0, may: []string{}, pure: true},
 	{path: "frontend/syncset", floor: 0, may: []string{}, pure: true},
 
 	{path: "frontend/keep", floor: 1, may: []string{"frontend/resp"}, pure: true},

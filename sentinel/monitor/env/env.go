@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"valkey/frontend/timers"
 	"valkey/internal/hosts"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/warning"
@@ -190,7 +191,9 @@ type Settings struct {
 	RebootDownAfter time.Duration
 	// CrashAfter is how long a server's port must refuse connections to count as crashed; 0 turns that off.
 	CrashAfter time.Duration
-	Budget     Budget
+	// RecoverWithin is the recovery time; 0 means none.
+	RecoverWithin time.Duration
+	Budget        Budget
 	// MaxLagBytes is how far a replica may lag and still be promoted; 0 allows any lag.
 	MaxLagBytes uint64
 	// Notification is the path of the notification script.
@@ -204,6 +207,11 @@ type Settings struct {
 	LeaderEpoch ledger.Epoch
 	Replicas    []ledger.Addr
 	Sentinels   []KnownSentinel
+}
+
+// Timers returns the settings from which the timeouts of fault detection follow.
+func (s *Settings) Timers() timers.Settings {
+	return timers.Settings{DownAfter: s.DownAfter, CrashAfter: s.CrashAfter, RecoverWithin: s.RecoverWithin}
 }
 
 // Budget allows at most Failovers automatic failovers within any period of length Window. The zero value means no

@@ -1,7 +1,6 @@
 package failover
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -140,7 +139,7 @@ func (u *SetUpdater) question(s *insync.Server) syncset.Order {
 // hints.
 func (u *SetUpdater) hint(s *insync.Server) time.Duration {
 	config, server := &u.Judge.Fleet.Config, u.Judge.Owner.Observed(s)
-	soonest := min(config.DownAfter, cmp.Or(config.CrashAfter, config.DownAfter))
+	soonest := config.Timers().Detection()
 	if soonest >= syncset.Lease || !server.Reported() || !server.Report.TakesHints {
 		return 0
 	}

@@ -146,10 +146,10 @@ func (s *Server) Gone() bool {
 // CrashDue returns when the server's port will have refused connections for crash-after. It returns 0 if the port is
 // not refusing them, or crash-after is off.
 func (s *Server) CrashDue() time.Duration {
-	if s.RefusedSince == 0 || s.Fleet.Config.CrashAfter == 0 {
+	if s.RefusedSince == 0 || s.Fleet.Config.Timers().Crash() == 0 {
 		return 0
 	}
-	return s.RefusedSince + s.Fleet.Config.CrashAfter
+	return s.RefusedSince + s.Fleet.Config.Timers().Crash()
 }
 
 // Refusing reports whether a dial that began at or after CrashDue was still refused. So it is never true for a server

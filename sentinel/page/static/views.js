@@ -193,6 +193,7 @@ export function facts(fleet, group) {
     ["Epoch", record["config-epoch"]],
     ["Quorum", record.quorum],
     ["Down after", duration(Number(record["down-after-milliseconds"]))],
+    ["Recovery time", optional("recover-within-milliseconds", ms => duration(Number(ms)))],
     ["Crash after", optional("crash-after-milliseconds", ms => duration(Number(ms)))],
     ["Mode", "sync-set" in record ? `strict, set ${record["sync-set"]}` : "asynchronous"],
     ["Lag limit", optional("max-lag-bytes", n => bytes(Number(n)))],
