@@ -60,6 +60,8 @@ type Replica struct {
 	TakesStale bool
 	// ShortLeases says that the replica understands a strict mode heartbeat that asks for a lease of a specific length.
 	ShortLeases bool
+	// WatchesStream says that it understands one that tells how long the primary has waited for its acknowledgement.
+	WatchesStream bool
 	// Bus is where a node of a strict cluster listens for other nodes. It is zero for any other replica.
 	Bus BusAddress
 

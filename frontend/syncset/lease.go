@@ -11,7 +11,7 @@ const (
 	// judgments that safety does not depend on, such as when a member counts as silent.
 	Lease = time.Second
 	// LeaseMin is the shortest lease that a primary asks for. It bounds how often heartbeats are sent.
-	LeaseMin = Lease / 5
+	LeaseMin = Lease / 10
 )
 
 // FormatLease is the length of a lease in whole milliseconds, rounded down.

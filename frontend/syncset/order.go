@@ -1,6 +1,7 @@
 package syncset
 
 import (
+	"strconv"
 	"strings"
 	"time"
 )
@@ -35,6 +36,10 @@ const (
 // DetachFor is how long a detached replica waits for a new primary before it returns to the old one.
 const DetachFor = 2 * Lease
 
+// SilenceMax is the longest [Order.Silence], and what a server assumes without one. It is the default of
+// down-after-milliseconds.
+const SilenceMax = 30 * time.Second
+
 // Order is a sentinel's instruction to a server, sent as the last argument of "SLAVEOF SYNC". Orders may be lost, late
 // or repeated.
 type Order struct {
@@ -55,13 +60,16 @@ type Order struct {
 	// can detect that a primary is down, and so the longest lease (a primary's right to serve data) that would not delay a
 	// failover. 0 means no hint.
 	Hint time.Duration
+	// Silence may come with Hint, for a server whose report has TakesSilence. It is how soon the sentinel gives up a silent
+	// primary, in whole milliseconds up to SilenceMax.
+	Silence time.Duration
 }
 
 // Command is the order as a sentinel sends it.
 func (o Order) Command() []string { return []string{"SLAVEOF", "SYNC", o.String()} }
 
-// String is ask[:<ms>], named[:<ms>], claim:<number>, choose:<number>,<run>, lead:<set>, renew:<run>, detach:<number>
-// or yield:<position>.
+// String is ask[:<hints>], named[:<hints>], claim:<number>, choose:<number>,<run>, lead:<set>, renew:<run>,
+// detach:<number> or yield:<position>. The hints are <lease>[,<silence>], in milliseconds.
 func (o Order) String() string {
 	switch o.Verb {
 	case Claim:
@@ -77,6 +85,9 @@ func (o Order) String() string {
 	case Yield:
 		return string(Yield) + ":" + o.Stake.String()
 	default:
+		if o.Silence != 0 {
+			return string(o.Verb) + ":" + FormatLease(o.Hint) + "," + strconv.FormatInt(o.Silence.Milliseconds(), 10)
+		}
 		if o.Hint != 0 {
 			return string(o.Verb) + ":" + FormatLease(o.Hint)
 		}
@@ -97,7 +108,7 @@ func ParseOrder(word string) (Order, error) {
 	switch {
 	case word == string(Ask), word == string(Named):
 	case (o.Verb == Ask || o.Verb == Named) && rest != "":
-		o.Hint, err = ParseLease(rest)
+		o.Hint, o.Silence, err = parseHints(rest)
 	case o.Verb == Claim:
 		o.Claim, err = parseClaim(rest)
 	case o.Verb == Choose:
@@ -130,4 +141,16 @@ func parseClaim(text string) (Number, error) {
 		err = errClaim
 	}
 	return n, err
+}
+
+func parseHints(text string) (lease, silence time.Duration, err error) {
+	first, second, hasSilence := strings.Cut(text, ",")
+	if lease, err = ParseLease(first); err != nil || !hasSilence {
+		return lease, 0, err
+	}
+	ms, _ := strconv.ParseInt(second, 10, 64) // After an error, ms is out of range.
+	if ms <= 0 || ms > SilenceMax.Milliseconds() || strconv.FormatInt(ms, 10) != second {
+		return 0, 0, errOrder
+	}
+	return lease, time.Duration(ms) * time.Millisecond, nil
 }

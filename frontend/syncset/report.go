@@ -42,7 +42,7 @@ type Report struct {
 	// [Lease], so it serves clients or is about to.
 	Leased bool
 	// Silent lists, while State is Leading, the run ids of the in-sync replicas that have disconnected or been silent for
-	// the length of a lease.
+	// a [Lease], or for nearly [Order.Silence] if that is less.
 	Silent []string
 
 	// HasAncestry is false if the server runs an older release, which reports neither Ancestry nor Stake and does not know
@@ -80,12 +80,16 @@ type Report struct {
 	// TakesHints says that the server's release is new enough to understand [Order.Hint], a suggested lease length.
 	TakesHints bool
 
+	// TakesSilence says that the server's release is new enough to understand [Order.Silence].
+	TakesSilence bool
+
 	// Delays holds the recent acknowledgement delay of each of Last.Replicas, in whole milliseconds, while State is
 	// Leading. It is empty until all are measured, and in reports from older releases.
 	Delays []time.Duration
 
 	// Slow lists, while State is Leading, the run ids of the replicas whose acknowledgement delay has stayed above
-	// [SlowAbove], whether or not they are in the in-sync set.
+	// [SlowAbove], whether or not they are in the in-sync set, and of the members that trail the others by nearly
+	// [Order.Silence].
 	Slow []string
 }
 
@@ -130,6 +134,9 @@ func (r Report) String() string {
 	if r.TakesChoice {
 		text += " choice=true"
 	}
+	if r.TakesSilence {
+		text += " silence=true"
+	}
 	if r.Pristine {
 		text += " pristine=true"
 	}
@@ -155,6 +162,7 @@ func ParseReport(text string) (Report, error) {
 		Run: f["run"], Data: f["data"], State: State(f["state"]),
 		Damaged: f["damaged"] == "true", Stopped: f["stopped"] == "true", Yields: f["yields"] == "true",
 		TakesHints: f["hints"] == "true", TakesChoice: f["choice"] == "true", Pristine: f["pristine"] == "true",
+		TakesSilence: f["silence"] == "true",
 	}
 	var errs [11]error
 	r.Min, errs[0] = strconv.Atoi(f["min"])

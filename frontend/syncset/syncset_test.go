@@ -26,6 +26,7 @@ var (
 	}}
 	goldenOrders = map[string]Order{
 		"ask":                       {Verb: Ask},
+		"ask:1000,5000":             {Verb: Ask, Hint: Lease, Silence: 5 * time.Second},
 		"ask:200":                   {Verb: Ask, Hint: 200 * time.Millisecond},
 		"named:1000":                {Verb: Named, Hint: Lease},
 		"claim:1700000000000.ab.0":  {Verb: Claim, Claim: claim},
@@ -108,6 +109,7 @@ func TestBadOrders(t *testing.T) {
 	}
 	for word, want := range map[string]error{
 		"ask:": errOrder, "follow": errOrder, "claim:1.1": errNumber, "claim:01.1.0": errNumber,
+		"ask:200,": errOrder, "ask:200,30001": errOrder, "ask:200,05": errOrder, "ask:,5": errLease,
 		"ask:0": errLease, "ask:1001": errLease, "ask:0200": errLease, "named:-1": errLease, "named:x": errLease,
 		"claim:1.1.1": errClaim, "lead:1.1.1": errLead, "lead:1.1.0;a,r,d,0.0.0": errLead,
 		"lead:1.1.1;a,r,d": errMember, "lead:1.1.1;a b,r,d,0.0.0": errMember,

@@ -69,5 +69,8 @@ func (s Settings) Wait() time.Duration {
 // Link is how long a connection to a living peer may be silent before it is replaced, given [Settings.Silence].
 func Link(silence time.Duration) time.Duration { return max(silence*2/3, SilenceMin) }
 
+// Poll is how often a strict primary has to be asked for its silent replicas, given [Settings.Silence].
+func Poll(silence time.Duration) time.Duration { return max(silence, SilenceMin) / 8 }
+
 // sooner returns the shorter of two timeouts, of which 0 means never.
 func sooner(a, b time.Duration) time.Duration { return min(cmp.Or(a, b), cmp.Or(b, a)) }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"valkey/frontend/syncset"
+	"valkey/frontend/timers"
 	"valkey/server/repl"
 	"valkey/server/repl/link"
 	"valkey/server/strict/core"
@@ -54,9 +55,18 @@ func (m *Mode) answerBeats(l *link.Link, run string) {
 	m.answers, m.hog = a, ""
 	m.Engine.Workers.Go(func(server context.Context) {
 		defer context.AfterFunc(server, stop)()
+		var stream core.StreamWatch
+		heard := func(b link.Beat) (timeout time.Duration) {
+			a.heard(b)
+			silence := time.Duration(m.beats.silence.Load())
+			if stream.IsDead(core.Debt{Acked: b.Acked, For: b.Owed}, intake(l), timers.Link(silence)) {
+				l.Abandon()
+			}
+			return max(2*silence, syncset.Lease) // Probes renew the lease meanwhile, so no client waits for this.
+		}
 		for warned := false; ctx.Err() == nil; {
 			pause := core.ProbePeriod
-			if err := l.AnswerBeats(ctx, run, history, a.heard); errors.Is(err, link.ErrNoBeats) {
+			if err := l.AnswerBeats(ctx, run, history, heard); errors.Is(err, link.ErrNoBeats) {
 				if !warned {
 					m.Log.Info().Err(err).Msg("Only the stream renews the lease, so a slow disk or link can interrupt service")
 				}
@@ -68,6 +78,14 @@ func (m *Mode) answerBeats(l *link.Link, run string) {
 			}
 		}
 	})
+}
+
+// intake returns how far the replica has got with the stream of l. It runs without the engine lock.
+func intake(l *link.Link) (in core.Intake) {
+	executed, arrived := l.Progress()
+	in.Arrived, in.Waits = arrived, executed == arrived
+	in.Applied, in.Acked = l.Offsets()
+	return in
 }
 
 // heard records a beat, and the lease that answering it grants. It runs without the engine lock.

@@ -19,11 +19,10 @@ import (
 type beats struct {
 	// news is the value that each heartbeat carries: the committed offset, or notLeading.
 	news atomic.Int64
-	// hint is the lease length that the sentinels suggest: a copy of core.Server.Hint for the goroutines that send
-	// heartbeats.
-	hint    atomic.Int64
-	running func() Running
-	senders []*sender
+	// hint and silence are copies of core.Server.Hint and Silence, for the goroutines that send and answer heartbeats.
+	hint, silence atomic.Int64
+	running       func() Running
+	senders       []*sender
 }
 
 // notLeading is the link.Beat.News of a server that is not the primary of an in-sync set. Such a heartbeat asks for no
@@ -39,6 +38,10 @@ type sender struct {
 	run string
 	// takesLength is true if the replica understands heartbeats that ask for a specific lease length.
 	takesLength bool
+	// takesDebt is true if it understands heartbeats with a core.Debt.
+	takesDebt bool
+	// acked and owed are the fields of that debt. A pair from two batches at worst restarts the replica's count.
+	acked, owed atomic.Int64
 	// answered is the latest heartbeat by which the replica has granted a lease, or nil if it has granted none.
 	answered atomic.Pointer[grant]
 	ended    atomic.Bool
@@ -54,7 +57,10 @@ func (m *Mode) SendBeats(cl *session.Client, run string) bool {
 	if !ok {
 		return false
 	}
-	s := &sender{run: run, takesLength: cl.Replica != nil && cl.Replica.ShortLeases}
+	s := &sender{run: run}
+	if r := cl.Replica; r != nil {
+		s.takesLength, s.takesDebt = r.ShortLeases, r.WatchesStream
+	}
 	conn.Detach(func(conn net.Conn) {
 		m.Engine.Workers.Go(func(ctx context.Context) {
 			ctx, hangUp := context.WithCancel(ctx)
@@ -89,8 +95,11 @@ func (s *sender) send(ctx context.Context, conn link.BeatConn, b *beats) {
 		sent := sinceBoot()
 		beat := link.Beat{News: b.news.Load(), Lease: syncset.Lease}
 		if s.takesLength {
-			beat.Lease = pace.Length(time.Duration(b.hint.Load()))
+			beat.Lease = pace.Length(time.Duration(b.hint.Load()), time.Duration(b.silence.Load()))
 			beat.Hog = watch.look(b.running())
+		}
+		if s.takesDebt {
+			beat.Owed, beat.Acked = time.Duration(s.owed.Load()), s.acked.Load()
 		}
 		next := time.After(core.BeatPeriod(beat.Lease))
 		if conn.Beat(beat) != nil {
@@ -111,12 +120,16 @@ func (s *sender) send(ctx context.Context, conn link.BeatConn, b *beats) {
 // exchange tells rules which heartbeats were answered, and tells the sending goroutines what to put in the next ones.
 func (b *beats) exchange(rules *core.Server, now time.Duration) {
 	b.hint.Store(int64(rules.Hint(now)))
+	b.silence.Store(int64(rules.Silence(now)))
 	if rules.State() != syncset.Leading {
 		b.news.Store(notLeading)
 		return
 	}
 	b.news.Store(rules.Committed())
 	for _, s := range b.senders {
+		debt := rules.Debt(s.run)
+		s.acked.Store(debt.Acked)
+		s.owed.Store(int64(debt.For))
 		if g := s.answered.Load(); g != nil {
 			rules.Answered(s.run, g.sent, g.length)
 		}

@@ -44,7 +44,7 @@
 //	                            keys are answered.
 //	0.88     1069    1000       C's last grant runs out, as A trusts 98% of it. New commands wait. The stream has grown
 //	                            by three probes.
-//	0.90     1069    1000       C has been silent for a second, and A's reports to the sentinels say so from now on.
+//	0.90     1069    1000       C has been silent for a second, the default, and A's reports say so from now on.
 //	1.10     1300    1000       The sentinels issue set 5.g.3 of A and B. A appends its record, which ends at 1300.
 //	1.11     1300    1300       B acknowledges 1300. That commits the SET and renews the lease, so the OK leaves, and
 //	                            the waiting commands run.

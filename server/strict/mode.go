@@ -158,12 +158,21 @@ func (m *Mode) Begin() {
 	switch {
 	case m.on:
 		m.now = sinceBoot()
+		m.rules.Turn(m.sent(), m.now)
 		m.beats.exchange(m.rules, m.now)
 		m.judge()
 	case m.data().Promised() && !m.following() && !m.Storage.Loading():
 		// An in-sync set without members marks the end of strict mode in the stream.
 		m.record(syncset.Set{Number: m.history.Record().Number})
 	}
+}
+
+// sent returns the offset up to which replicas should acknowledge the stream, or 0 while it is withheld from them.
+func (m *Mode) sent() int64 {
+	if m.unsynced > 0 {
+		return 0
+	}
+	return m.history.Offset()
 }
 
 // judge updates the barrier, which admits or holds back commands. On a primary it says whether the server may serve
@@ -272,6 +281,7 @@ func (m *Mode) probe(handingOver bool) (wait time.Duration) {
 	if wait > 0 {
 		return wait
 	}
+	m.closeSuperseded()
 	m.history.Append(effects.AnyDB, wireProbe)
 	m.rules.Probed(m.history.Offset(), m.now)
 	return core.ProbePeriod
@@ -338,7 +348,7 @@ func (m *Mode) record(x syncset.Set) {
 func (m *Mode) Obey(o syncset.Order, mayLead bool) syncset.Report {
 	m.rename()
 	m.asked = true
-	m.rules.Hinted(o.Hint, sinceBoot())
+	m.rules.Hinted(o, sinceBoot())
 	if o.Verb == syncset.Named && m.on {
 		m.naming.Named(sinceBoot())
 	} else if o.Verb == syncset.Ask {
@@ -421,9 +431,6 @@ func (m *Mode) Acknowledged(cl *session.Client) {
 		m.judge()
 	}
 }
-
-// Dropped is called when a replica's link has closed.
-func (m *Mode) Dropped(cl *session.Client) { m.rules.HungUp(cl.Replica.Run) }
 
 // HandOverAck returns the offset that replica cl counts as having reached in a FAILOVER. With an in-sync set it is the
 // committed offset, so that no reply is still waiting for its commit when the role changes. It is -1 if cl is not in

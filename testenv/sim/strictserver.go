@@ -238,7 +238,7 @@ func (s *server) obey(word string) string {
 	if (o.Hint != 0 || o.Verb == syncset.Choose) && s.strict.older {
 		s.check.fail(writesResume, "%s gets the order %s, which its release does not know", s.addr(), word)
 	}
-	s.strict.rules.Hinted(o.Hint, s.clock())
+	s.strict.rules.Hinted(o, s.clock())
 	if o.Verb == syncset.Named {
 		s.strict.naming.Named(s.clock())
 	} else if o.Verb == syncset.Ask {

@@ -178,6 +178,8 @@ func capability(c *engine.Call, r *session.Replica, word []byte) {
 		r.TakesStale = true
 	case "short-leases":
 		r.ShortLeases = true
+	case "stream-watch":
+		r.WatchesStream = true
 	case "receipts":
 		r.TakesReceipts = true
 	case "has-receipts":

@@ -23,7 +23,8 @@ import (
 //
 // The answer grants the primary a lease of full length. If the replica has first sent REPLCONF CAPA short-leases, a
 // beat may instead be a simple string with the number and a lease length in milliseconds, and the answer then grants
-// that length. An optional third word names the kept session whose command has been blocking the primary.
+// that length. An optional third word names the kept session whose command has been blocking the primary. After CAPA
+// stream-watch, the string may end with ";<offset> <milliseconds>": [Beat.Acked] and [Beat.Owed].
 
 // Beat is one heartbeat from a strict primary to a replica.
 type Beat struct {
@@ -34,21 +35,43 @@ type Beat struct {
 	Lease time.Duration
 	// Hog names the front-port session whose command the primary is stuck in. It is normally empty.
 	Hog string
+	// Acked is the offset in the last acknowledgement that the primary has from this replica, and Owed is how long it has
+	// waited for the next. Both are 0 if it does not say.
+	Acked int64
+	Owed  time.Duration
 }
 
 func (b Beat) wire() []byte {
 	var w resp.Writer
-	if b.Lease == syncset.Lease && b.Hog == "" {
+	if b == (Beat{News: b.News, Lease: syncset.Lease}) {
 		w.Int(b.News)
-	} else {
-		w.Simple(strings.TrimSpace(strconv.FormatInt(b.News, 10) + " " + syncset.FormatLease(b.Lease) + " " + b.Hog))
+		return w.Buf
 	}
+	text := strings.TrimSpace(strconv.FormatInt(b.News, 10) + " " + syncset.FormatLease(b.Lease) + " " + b.Hog)
+	if b.Acked != 0 || b.Owed != 0 {
+		text += ";" + strconv.FormatInt(b.Acked, 10) + " " + strconv.FormatInt(b.Owed.Milliseconds(), 10)
+	}
+	w.Simple(text)
 	return w.Buf
+}
+
+// parseDebt decodes the Acked and Owed of a beat.
+func parseDebt(text []byte) (acked int64, owed time.Duration, ok bool) {
+	offset, length, _ := bytes.Cut(text, []byte(" "))
+	acked, isOffset := integer.Parse(offset)
+	ms, err := strconv.ParseUint(string(length), 10, 40)
+	return acked, time.Duration(ms) * time.Millisecond, isOffset && err == nil
 }
 
 // parseBeat decodes a beat from line, which must not be empty.
 func parseBeat(line []byte) (b Beat, ok bool) {
-	news, length, hasLength := bytes.Cut(bytes.TrimSpace(line[1:]), []byte(" "))
+	text, debt, hasDebt := bytes.Cut(bytes.TrimSpace(line[1:]), []byte(";"))
+	if hasDebt {
+		if b.Acked, b.Owed, ok = parseDebt(debt); !ok {
+			return Beat{}, false
+		}
+	}
+	news, length, hasLength := bytes.Cut(text, []byte(" "))
 	if b.News, ok = integer.Parse(news); !ok {
 		return Beat{}, false
 	}
@@ -63,7 +86,7 @@ func parseBeat(line []byte) (b Beat, ok bool) {
 	return b, err == nil && line[0] == '+'
 }
 
-// beatTimeout is how long either end waits for the other.
+// beatTimeout is the longest that either end waits for the other.
 const beatTimeout = 10 * time.Second
 
 // ErrNoBeats says that the primary has refused the connection for lease heartbeats, as Valkey and our releases up to
@@ -86,15 +109,15 @@ func (c BeatConn) Beat(b Beat) error { return c.request(b.wire()) }
 
 // request sends wire, and returns an error unless the reply is +OK.
 func (c BeatConn) request(wire []byte) error {
-	line, err := c.exchange(wire)
+	line, err := c.exchange(wire, beatTimeout)
 	if err == nil && string(line) != wireOK {
 		return fmt.Errorf("%w: %q", ErrNoBeats, bytes.TrimSpace(line))
 	}
 	return err
 }
 
-func (c BeatConn) exchange(wire []byte) (line []byte, err error) {
-	if err := c.conn.SetDeadline(time.Now().Add(beatTimeout)); err != nil {
+func (c BeatConn) exchange(wire []byte, timeout time.Duration) (line []byte, err error) {
+	if err := c.conn.SetDeadline(time.Now().Add(timeout)); err != nil {
 		return nil, err
 	}
 	if _, err := c.conn.Write(wire); err != nil {
@@ -104,9 +127,9 @@ func (c BeatConn) exchange(wire []byte) (line []byte, err error) {
 }
 
 // AnswerBeats runs the replica's side of the lease heartbeats. It connects to the primary, and for each [Beat] calls
-// heard and then answers. It answers only if ctx is still alive after heard has returned. Any goroutine may call it
-// after Ask.
-func (l *Link) AnswerBeats(ctx context.Context, run, history string, heard func(Beat)) error {
+// heard, which returns how long to wait for the next, and then answers. It answers only if ctx is still alive after
+// heard has returned. Any goroutine may call it after Ask.
+func (l *Link) AnswerBeats(ctx context.Context, run, history string, heard func(Beat) time.Duration) error {
 	var w wire
 	dialing, dialed := context.WithTimeout(ctx, beatTimeout)
 	defer dialed()
@@ -123,14 +146,15 @@ func (l *Link) AnswerBeats(ctx context.Context, run, history string, heard func(
 			return err
 		}
 	}
-	if err := c.request(command(nil, "REPLCONF", "CAPA", "short-leases")); err != nil {
+	if err := c.request(command(nil, "REPLCONF", "CAPA", "short-leases", "CAPA", "stream-watch")); err != nil {
 		return err
 	}
 	if err := c.request(command(nil, "REPLCONF", "BEATS", run, "HISTORY", history)); err != nil {
 		return err
 	}
+	timeout := beatTimeout
 	for answer := []byte(nil); ctx.Err() == nil; answer = []byte(wireOK) {
-		line, err := c.exchange(answer)
+		line, err := c.exchange(answer, timeout)
 		if err != nil {
 			return err
 		}
@@ -138,7 +162,7 @@ func (l *Link) AnswerBeats(ctx context.Context, run, history string, heard func(
 		if !ok {
 			return fmt.Errorf("%w: %q", ErrNoBeats, line)
 		}
-		heard(beat)
+		timeout = min(heard(beat), beatTimeout)
 	}
 	return ctx.Err()
 }

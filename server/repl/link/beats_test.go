@@ -12,14 +12,21 @@ import (
 func TestGoldenGrants(t *testing.T) {
 	const short = 200 * time.Millisecond
 	for text, want := range map[string]Beat{
-		":77\r\n": {77, syncset.Lease, ""}, ":-1\r\n": {-1, syncset.Lease, ""}, "+77 200\r\n": {77, short, ""},
-		"+77 1000 ab\r\n": {77, syncset.Lease, "ab"},
+		":77\r\n":               {News: 77, Lease: syncset.Lease},
+		":-1\r\n":               {News: -1, Lease: syncset.Lease},
+		"+77 200\r\n":           {News: 77, Lease: short},
+		"+77 1000 ab\r\n":       {News: 77, Lease: syncset.Lease, Hog: "ab"},
+		"+77 1000;80 0\r\n":     {News: 77, Lease: syncset.Lease, Acked: 80},
+		"+77 200 ab;80 200\r\n": {News: 77, Lease: short, Hog: "ab", Acked: 80, Owed: short},
 	} {
 		if got, ok := parseBeat([]byte(text)); !ok || got != want || string(want.wire()) != text {
 			t.Errorf("%q is read as %v, and written as %q", text, got, want.wire())
 		}
 	}
-	for _, bad := range []string{"\n", "+77\r\n", ":77 200\r\n", "+77 0\r\n", "+77 1001\r\n", "+x 200\r\n", "-NO\r\n"} {
+	for _, bad := range []string{
+		"\n", "+77\r\n", ":77 200\r\n", "+77 0\r\n", "+77 1001\r\n", "+x 200\r\n", "-NO\r\n",
+		"+77 200;\r\n", "+77 200;80 -1\r\n",
+	} {
 		if got, ok := parseBeat([]byte(bad)); ok {
 			t.Errorf("%q is read as %v", bad, got)
 		}

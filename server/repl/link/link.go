@@ -45,7 +45,7 @@ type Limits struct {
 	Reserve atomic.Int64
 }
 
-// ErrSilent ends a link whose primary has said nothing for Limits.Timeout.
+// ErrSilent ends a link whose primary has said nothing for Limits.Timeout, or that has been found dead.
 var ErrSilent = errors.New("the primary is silent")
 
 // Link is one connection to a primary, plus a second one for the snapshot of a dual-channel sync. One goroutine drives
@@ -78,6 +78,8 @@ type Link struct {
 	phase atomic.Int32
 	// applied is the offset that acknowledgements report, or NoOffset.
 	applied atomic.Int64
+	// acked is the offset in the last acknowledgement of strict mode.
+	acked atomic.Int64
 	// heardMs is when bytes last arrived from the primary, as a clock.Instant.
 	heardMs atomic.Int64
 	// marked is set if the snapshot ends with an EOF mark. The primary then starts the stream only after an
@@ -134,6 +136,12 @@ func (l *Link) HangUp() {
 	}
 }
 
+// Abandon ends the link with ErrSilent. Any goroutine may call it.
+func (l *Link) Abandon() {
+	l.silent.Store(true)
+	l.main.close()
+}
+
 // Conn returns the main connection, which carries the stream.
 func (l *Link) Conn() net.Conn { return l.main.conn }
 
@@ -159,8 +167,12 @@ func (l *Link) SendSyncAck(run string, offset int64, lease time.Duration) error 
 	if _, err := l.main.conn.Write(l.ackBuf); breaksLink(err) {
 		return l.cause(err)
 	}
+	l.acked.Store(offset)
 	return nil
 }
+
+// Offsets returns the last offsets given to SetApplied and to SendSyncAck. Any goroutine may call it.
+func (l *Link) Offsets() (applied, acked int64) { return l.applied.Load(), l.acked.Load() }
 
 // Introduce schedules a message that tells the primary that the replica, with the run id run, has entered strict mode.
 // The message acknowledges no data. Any goroutine may call it.
@@ -338,8 +350,7 @@ func (l *Link) keep() {
 		phase := l.phase.Load()
 		timeout := l.timeout()
 		if second := l.second.Load(); l.main.isSilent(now, timeout) || second != nil && second.isSilent(now, timeout) {
-			l.silent.Store(true)
-			l.main.close()
+			l.Abandon()
 			if second != nil {
 				second.close()
 			}

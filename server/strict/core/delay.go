@@ -38,6 +38,8 @@ type gauge struct {
 	samples [delaySamples]time.Duration
 	count   int
 	slow    bool
+
+	debt Debt
 }
 
 func (g *gauge) ranked(rank int) time.Duration {
@@ -91,7 +93,9 @@ func (s *Server) Measure(run string, offset int64, now time.Duration) {
 	if s.term == nil || run == "" {
 		return
 	}
-	if g := s.gauges.ensure(run); g.awaited && offset >= g.timed.end {
+	g := s.gauges.ensure(run)
+	g.debt = Debt{Acked: offset}
+	if g.awaited && offset >= g.timed.end {
 		g.delay, g.awaited = max(now-g.timed.sent, 0), false
 	}
 }

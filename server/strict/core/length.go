@@ -10,31 +10,6 @@ import (
 // be no longer than the sentinels take to find a primary down. This file chooses the length that a primary asks for.
 // Safety does not depend on it, since every grant states its own length.
 
-// hintLasts is how long the lease length that a sentinel suggests stays valid. It spans several of the periodic
-// messages that repeat the suggestion.
-const hintLasts = 2 * syncset.Lease
-
-// hint is the shortest lease length that a sentinel has recently suggested, and when that suggestion expires.
-type hint struct {
-	length time.Duration
-	until  time.Duration
-}
-
-// Hinted records the lease length that a sentinel has suggested to this server. A length of 0 means no suggestion.
-func (s *Server) Hinted(length, now time.Duration) {
-	if length > 0 && length <= s.Hint(now) {
-		s.hint = hint{max(length, syncset.LeaseMin), now + hintLasts}
-	}
-}
-
-// Hint returns the shortest lease length that a sentinel has recently suggested, or else the full syncset.Lease.
-func (s *Server) Hint(now time.Duration) time.Duration {
-	if now < s.hint.until {
-		return s.hint.length
-	}
-	return syncset.Lease
-}
-
 const (
 	// beatsPerLease is how many heartbeats are sent during one lease length.
 	beatsPerLease = 4
@@ -51,6 +26,8 @@ type Pace struct {
 	lastSent time.Duration
 	// needed is a lease length that, with a margin, would not have run out while waiting for the replica's recent answers.
 	needed time.Duration
+	// roundTrip is how long the last answer took, and usual the lesser of that and the one before.
+	roundTrip, usual time.Duration
 }
 
 // Answered records that the replica answered, at time now, the heartbeat that was sent at time sent. To avoid a lapse,
@@ -59,15 +36,19 @@ func (p *Pace) Answered(sent, now time.Duration) {
 	previous := p.lastSent
 	if previous == 0 {
 		previous = sent - (now - sent) // There is no previous beat, so assume that the next answer takes as long again.
+		p.roundTrip = now - sent
 	}
 	p.needed = min(max((now-previous)*3/2, p.needed-(sent-previous)/forgetting), syncset.Lease)
 	p.lastSent = sent
+	p.usual = min(p.roundTrip, now-sent)
+	p.roundTrip = now - sent
 }
 
 // Length returns the lease length for the next heartbeat to ask for, in whole milliseconds. It is at least hint, the
-// length that the sentinels suggest.
-func (p *Pace) Length(hint time.Duration) time.Duration {
-	return max(hint, p.needed).Truncate(time.Millisecond)
+// length that the sentinels suggest. A lease beyond silence would delay every failover, so only a replica that is
+// always late gets one.
+func (p *Pace) Length(hint, silence time.Duration) time.Duration {
+	return max(hint, min(p.needed, max(silence, beatsPerLease*p.usual))).Truncate(time.Millisecond)
 }
 
 // AckLease returns the lease length that a replica's acknowledgement grants. asked is the length requested by the

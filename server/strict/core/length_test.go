@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"valkey/frontend/syncset"
+	"valkey/frontend/timers"
 )
 
 const short = syncset.LeaseMin
@@ -70,13 +71,13 @@ func TestShortLeaseLeavesProbesOutInAHandOver(t *testing.T) {
 
 func TestShortestRecentHintCounts(t *testing.T) {
 	s := New(Identity{Run: "a"}, 1)
-	s.Hinted(0, t0)
+	s.Hinted(syncset.Order{Hint: 0}, t0)
 	want(t, "without one", s.Hint(t0), lease)
-	s.Hinted(time.Millisecond, t0)
-	s.Hinted(lease/2, t0+lease)
+	s.Hinted(syncset.Order{Hint: time.Millisecond}, t0)
+	s.Hinted(syncset.Order{Hint: lease / 2}, t0+lease)
 	want(t, "of two sentinels", s.Hint(t0+lease), short)
 	want(t, "when none repeats it", s.Hint(t0+hintLasts), lease)
-	s.Hinted(lease/2, t0+hintLasts)
+	s.Hinted(syncset.Order{Hint: lease / 2}, t0+hintLasts)
 	want(t, "of the remaining sentinel", s.Hint(t0+hintLasts), lease/2)
 }
 
@@ -90,7 +91,7 @@ type beater struct {
 // had lapsed.
 func (b *beater) beat(count int, roundTrip time.Duration) (lapses int) {
 	for range count {
-		sent, length := b.now, b.Length(short)
+		sent, length := b.now, b.Length(short, timers.SilenceMin)
 		b.Answered(sent, sent+roundTrip)
 		if sent+roundTrip >= b.until {
 			lapses++
@@ -108,7 +109,7 @@ func TestPaceSuitsTheRoundTrip(t *testing.T) {
 		if lapses := b.beat(100, roundTrip); lapses > 0 {
 			t.Fatalf("the lease lapses %d times with a round trip of %v", lapses, roundTrip)
 		}
-		if length := b.Length(short); length > max(short, 3*roundTrip) {
+		if length := b.Length(short, lease); length > max(short, 3*roundTrip) {
 			t.Fatalf("a round trip of %v gets a lease of %v", roundTrip, length)
 		}
 	}
@@ -118,11 +119,12 @@ func TestPaceRecoversFromAStall(t *testing.T) {
 	b := beater{now: t0}
 	b.beat(10, time.Millisecond)
 	b.beat(1, time.Minute)
-	want(t, "after the stall", b.Length(short), lease)
+	want(t, "after the stall", b.Length(short, lease), lease)
+	want(t, "with hasty sentinels", b.Length(short, lease/2), lease/2)
 	for end := b.now + 5*lease; b.now < end; {
 		b.beat(1, time.Millisecond)
 	}
-	want(t, "five seconds later", b.Length(short), short)
+	want(t, "five seconds later", b.Length(short, lease), short)
 }
 
 func TestAcknowledgementIsShortOnlyWhileBeatsAsk(t *testing.T) {

@@ -98,8 +98,11 @@ type Server struct {
 	// [Patience] after that time, and then fail.
 	lapsed  time.Duration
 	gauges  gauges
-	hint    hint
 	tenures tenures
+
+	lease, silence hint
+	// turnedAt is when the last batch began.
+	turnedAt time.Duration
 
 	// latest is the highest claim under which this process has led a set or acknowledged one.
 	latest syncset.Number
@@ -311,14 +314,14 @@ func (s *Server) Report(d Data, now time.Duration) syncset.Report {
 		Run: s.id.Run, Data: s.id.Data, Min: s.min, State: s.State(), Pledge: s.pledge, Last: d.Last, Offset: d.Offset,
 		Leased: s.Leased(now), HasAncestry: true, Ancestry: d.Ancestry, Stake: s.stake(d), Damaged: d.Damaged,
 		Noted: d.Noted, Unprotected: d.unprotected(), Stopped: s.stopped, Yields: true, TakesHints: true,
-		TakesChoice: true, Pristine: d.Pristine,
+		TakesChoice: true, TakesSilence: true, Pristine: d.Pristine,
 	}
 	if s.next != nil {
 		r.Next = s.next.Number
 	}
 	if s.term != nil {
-		r.Silent = s.term.silent(now)
-		r.Delays, r.Slow = s.delays(), s.gauges.slow()
+		r.Silent = s.silent(now)
+		r.Delays, r.Slow = s.delays(), s.slow(now)
 	}
 	return r
 }

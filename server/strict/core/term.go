@@ -42,6 +42,9 @@ type replica struct {
 	// since is the earliest time from which the replica can count as silent.
 	since  time.Duration
 	hungUp bool
+	// chases is an offset that enough members had acknowledged, and trails is how long this one has lacked it since.
+	chases int64
+	trails time.Duration
 
 	// advanced is true if acked has grown since the last heartbeat that the replica answered.
 	advanced bool
@@ -77,15 +80,6 @@ func (s *Server) newTerm(x syncset.Set, recordEnd int64, now time.Duration) *ter
 		t.replicas = append(t.replicas, r)
 	}
 	return t
-}
-
-func (t *term) silent(now time.Duration) (runs []string) {
-	for _, r := range t.replicas {
-		if r.hungUp || now-max(r.heard, r.since) > syncset.Lease {
-			runs = append(runs, r.run)
-		}
-	}
-	return runs
 }
 
 // member returns the in-sync replica with the given run id, or nil if there is none or the server is not the primary of
