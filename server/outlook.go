@@ -27,7 +27,7 @@ func (f *forecaster) Outlook() outlook.Outlook {
 	o := outlook.Outlook{
 		Expiry: f.s.certificates.Expiry(), Databases: int64(databases(c)), MemoryBytes: int64(f.memoryBytes),
 		Settings:  outlook.SettingsOf(func(name string) string { return c.Get(name)[0].Value }),
-		Rehearses: true, Changes: c.Changes() + f.s.certificates.Loads(), Refusal: f.refusal(),
+		Rehearses: true, ShowsLife: true, Changes: c.Changes() + f.s.certificates.Loads(), Refusal: f.refusal(),
 		Missed:   f.s.engine.History.Incomplete() && c.ReplicaPriority > 0,
 		Restored: f.s.uploads.BeganHistory(),
 	}

@@ -178,6 +178,7 @@ func New(o Options) (*Server, error) {
 	s.watchConfig()
 	s.watchTLS()
 	engine.Register[info.Forecaster](s.engine, &forecaster{s: s})
+	engine.Register[replication.Liveness](s.engine, &liveness{s: s})
 	engine.Register[*replication.Rehearsals](s.engine, new(replication.Rehearsals))
 	if err := s.openCluster(); err != nil {
 		return nil, err

@@ -34,6 +34,8 @@ type Outlook struct {
 
 	// Rehearses says that the server can test, on request, the replication links that a failover would need; see [Order].
 	Rehearses bool
+	// ShowsLife says that the server takes liveness connections; see [LivenessCommand].
+	ShowsLife bool
 	// Changes increases whenever the process's settings or certificates change.
 	Changes uint64
 	// Refusal is DiskError or OutOfMemory if the server would refuse writes as a primary, however many replicas it had.
@@ -68,6 +70,9 @@ func (o Outlook) String() string {
 		o.MemoryBytes)
 	if o.Rehearses {
 		text += ",rehearses=true,changes=" + strconv.FormatUint(o.Changes, 10)
+	}
+	if o.ShowsLife {
+		text += ",liveness=true"
 	}
 	if o.Refusal != "" {
 		text += ",refusal=" + o.Refusal
@@ -105,6 +110,8 @@ func Parse(text string) (o Outlook) {
 			o.MinReplicas = n
 		case "rehearses":
 			o.Rehearses = on
+		case "liveness":
+			o.ShowsLife = on
 		case "changes":
 			o.Changes = uint64(n)
 		case "refusal":

@@ -106,6 +106,7 @@ func (l *Log) writeBuffer(told *event) bool {
 	mark := m.markAppended
 	l.mu.Unlock()
 
+	l.due.begin(p.bytes())
 	if pause > 0 && p.bytes() > 0 {
 		time.Sleep(pause)
 	}
@@ -117,6 +118,7 @@ func (l *Log) writeBuffer(told *event) bool {
 		syncErr = file.Sync()
 	}
 	synced := l.o.Now()
+	l.due.end()
 	if always && (err != nil || syncErr != nil) {
 		l.die(err, syncErr)
 	}

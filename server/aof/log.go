@@ -40,7 +40,8 @@ type Options struct {
 // Log is the append-only file. Append, Mark and the other methods that say so need the engine lock. Any goroutine may
 // call the remaining methods.
 type Log struct {
-	o Options
+	o   Options
+	due deadline
 
 	// The engine lock guards db, stampAt, stamps and notes.
 

@@ -133,6 +133,9 @@ func (s *Storage) Release() {
 // the replies are written.
 func (s *Storage) Commit() { s.appending.log.Commit() }
 
+// Overdue returns how long the disk has kept Commit waiting, or 0. It needs no lock.
+func (s *Storage) Overdue() time.Duration { return s.appending.log.Overdue() }
+
 // Synced returns the replication offset up to which the AOF is fsynced, or -1 if the AOF is closed. It may be called
 // from any goroutine.
 func (s *Storage) Synced() int64 { return s.appending.log.Synced() }

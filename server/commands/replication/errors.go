@@ -47,3 +47,5 @@ func errRDBClient(id int64) resp.Error {
 func errOrder(why error) error { return resp.Error("ERR Invalid order of strict mode: " + why.Error()) }
 
 const errBeats = resp.Error("ERR beats need a separate connection from a replica of this server's history")
+
+const errLiveness = resp.Error("ERR liveness needs a connection of its own, and the server keeps only so many")

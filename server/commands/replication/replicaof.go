@@ -69,9 +69,12 @@ func replicaOf(c *engine.Call) error {
 	return nil
 }
 
-// obey handles an order that a sentinel sends as an argument of REPLICAOF: either to rehearse a failover's connections,
-// or an order of strict mode.
+// obey handles an order that a sentinel sends as an argument of REPLICAOF: to show that the server lives, to rehearse a
+// failover's connections, or an order of strict mode.
 func obey(c *engine.Call, word string) error {
+	if word == outlook.LivenessOrder {
+		return showLife(c)
+	}
 	if outlook.IsOrder(word) {
 		return rehearse(c, word)
 	}
