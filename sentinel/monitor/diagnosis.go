@@ -131,6 +131,9 @@ func (d *diagnosis) mistakes() (list []warning.Warning) {
 	if w := d.slowPrimary(); w.Found() {
 		list = append(list, w)
 	}
+	if w := d.noLiveness(); w.Found() {
+		list = append(list, w)
+	}
 	if w := d.otherUsers(); w.Found() {
 		list = append(list, w)
 	}
@@ -163,6 +166,16 @@ func (d *diagnosis) slowPrimary() (none warning.Warning) {
 	}
 	limit := strconv.FormatInt(syncset.SlowDelay.Milliseconds(), 10)
 	return warning.SlowPrimary.With(limit, warning.List(faster, ", ", strings.Clone))
+}
+
+// noLiveness warns of a server to which the recovery time does not apply.
+func (d *diagnosis) noLiveness() (none warning.Warning) {
+	for s := range d.fleet.Servers {
+		if why := s.LivenessGap(); why != "" {
+			return warning.NoLiveness.With(d.fleet.Shown(s.Addr).String(), why)
+		}
+	}
+	return none
 }
 
 // otherUsers warns if a failover would change who can log in, or what they may do.

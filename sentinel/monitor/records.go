@@ -161,6 +161,7 @@ func (w *watch) primaryRecord() []Field {
 	}
 	if c.RecoverWithin != 0 {
 		r.duration("recover-within-milliseconds", c.RecoverWithin)
+		r.text("liveness", map[bool]string{false: "none", true: "connected"}[f.Current().ShowsLife()])
 	}
 	r.addControl(w.control())
 	w.addSet(r)

@@ -109,6 +109,7 @@ func (w *watch) run() {
 func (w *watch) poll() {
 	f := w.fleet
 	for s := range w.survey.Servers {
+		s.TendLiveness()
 		s.Ask(w.judge.WitnessPeriod(s.Server, w.infoPeriod(s)))
 		if s.CarriesHellos() {
 			s.Publish(s.InFailover || w.driver.MayBePaused(s.Server))

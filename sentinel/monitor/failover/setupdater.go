@@ -1,10 +1,12 @@
 package failover
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
 	"valkey/frontend/syncset"
+	"valkey/frontend/timers"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor/classify"
 	"valkey/sentinel/monitor/env"
@@ -15,19 +17,19 @@ import (
 )
 
 const (
-	// reportPeriod is how often a server in strict mode is asked for its report.
-	reportPeriod = syncset.Lease / 4
-	// stalledPeriod replaces reportPeriod while a new in-sync set does not serve yet.
+	// plainLeaseMin is the shortest lease that is suggested without a recovery time.
+	plainLeaseMin = syncset.Lease / 5
+	// stalledPeriod replaces observe.ReportPeriod while a new in-sync set does not serve yet.
 	stalledPeriod = 20 * time.Millisecond
-	// candidatePeriod replaces reportPeriod for the candidate of a switchover.
+	// candidatePeriod replaces observe.ReportPeriod for the candidate of a switchover.
 	candidatePeriod = 4 * time.Millisecond
 	// stalledFor limits how long stalledPeriod applies, counted from the latest in-sync set or claim (the right to issue
 	// such sets).
 	stalledFor = 2 * syncset.Lease
 	// hurryPeriod is the time between two [env.Hurry] actions.
 	hurryPeriod = 10 * time.Millisecond
-	// hurryFor is how long after the primary went down the sentinel keeps urging its group ([env.Hurry]) to replace a
-	// silent Raft leader at once. By then any election timeout has passed.
+	// hurryFor is how long the sentinel keeps urging its group ([env.Hurry]) to replace a silent Raft leader at once.
+	// By then any election timeout has passed.
 	hurryFor        = time.Second
 	driverHeadStart = 200 * time.Millisecond
 	// answerKept is how long a silent sentinel is assumed to keep giving clients the address in its last hello.
@@ -46,7 +48,9 @@ type SetUpdater struct {
 	Corrector *Corrector
 
 	proposing, gathering verdict.Turn
-	hurriedAt            time.Duration
+	// urgentSince is when clients began to wait for a decision of the group; 0 while none do.
+	urgentSince time.Duration
+	hurriedAt   time.Duration
 }
 
 // Run proposes and sends whatever in-sync set changes are due. It does nothing for a fleet without strict servers.
@@ -56,7 +60,7 @@ func (u *SetUpdater) Run() {
 	if !o.Active {
 		return
 	}
-	f.Timer.At(env.Beat(f.Now, reportPeriod))
+	f.Timer.At(env.Beat(f.Now, observe.ReportPeriod))
 	u.hurry()
 	acts := f.Agreed != nil && f.Standing.InContact
 	for n := range o.Servers {
@@ -83,12 +87,17 @@ func (u *SetUpdater) Run() {
 	}
 }
 
-// hurry asks the group to replace its Raft leader at once if that has fallen silent together with the primary, as when
-// they share a machine. Waiting for an election timeout would take longer than a short down-after.
+// hurry asks the group to replace its Raft leader at once if that has fallen silent together with the primary or an
+// in-sync replica, as when they share a machine. Waiting for an election timeout would take longer than detection.
 func (u *SetUpdater) hurry() {
-	f, primary := u.Judge.Fleet, u.Judge.Fleet.Current()
+	f := u.Judge.Fleet
 	undecided := f.Agreed != nil && f.Agreed.Down == nil && !f.Tilted
-	if undecided && primary.Down() && f.Now < primary.DownSince+hurryFor && f.Timer.Due(u.hurriedAt+hurryPeriod) {
+	if clientsWait := f.Current().Down() || u.Judge.Owner.HasSilentMember(); !undecided || !clientsWait {
+		u.urgentSince = 0
+		return
+	}
+	u.urgentSince = max(cmp.Or(u.urgentSince, f.Now), f.Current().DownSince)
+	if f.Now < u.urgentSince+hurryFor && f.Timer.Due(u.hurriedAt+hurryPeriod) {
 		u.hurriedAt = f.Now
 		f.Do(env.Hurry{})
 		f.Timer.At(f.Now + hurryPeriod)
@@ -128,22 +137,29 @@ func (u *SetUpdater) orderFor(s *insync.Server) syncset.Order {
 func (u *SetUpdater) question(s *insync.Server) syncset.Order {
 	f := u.Judge.Fleet
 	namesIt := func(p *observe.Peer) bool { return f.Now-p.LastHello < answerKept && f.Same(p.Hello.Primary, s.Addr) }
+	o := syncset.Order{Verb: syncset.Ask}
 	if f.Same(f.Address(), s.Addr) || slices.ContainsFunc(f.Peers, namesIt) {
-		return syncset.Order{Verb: syncset.Named, Hint: u.hint(s)}
+		o.Verb = syncset.Named
 	}
-	return syncset.Order{Verb: syncset.Ask, Hint: u.hint(s)}
+	o.Hint, o.Silence = u.hints(u.Judge.Owner.Observed(s).Server)
+	return o
 }
 
-// hint returns the lease length to suggest to s: short enough to have expired when this sentinel marks a dead primary
-// down, so that a successor need not wait. It is 0 if a full lease is short enough, or s has not said that it takes
-// hints.
-func (u *SetUpdater) hint(s *insync.Server) time.Duration {
-	config, server := &u.Judge.Fleet.Config, u.Judge.Owner.Observed(s)
-	soonest := config.Timers().Detection()
-	if soonest >= syncset.Lease || !server.Reported() || !server.Report.TakesHints {
-		return 0
+// hints returns the timeouts to suggest to s, or 0 for one that its release does not take. The lease is short enough to
+// have expired when this sentinel marks a dead primary down, so that a successor need not wait.
+func (u *SetUpdater) hints(s *observe.Server) (lease, silence time.Duration) {
+	settings := u.Judge.Fleet.Config.Timers()
+	lease = min(max(settings.Detection(), syncset.LeaseMin), syncset.Lease)
+	if settings.RecoverWithin == 0 {
+		lease = max(lease, plainLeaseMin)
 	}
-	return max(soonest, syncset.LeaseMin)
+	switch {
+	case s.Reported() && s.Report.TakesSilence:
+		return lease, min(settings.Silence(), syncset.SilenceMax)
+	case s.Reported() && s.Report.TakesHints && lease < syncset.Lease:
+		return lease, 0
+	}
+	return 0, 0
 }
 
 // period returns how often s is asked for its report.
@@ -156,8 +172,10 @@ func (u *SetUpdater) period(s *insync.Server) time.Duration {
 		return candidatePeriod
 	case o.ChangedAt != 0 && f.Now < o.ChangedAt+stalledFor && (newcomer || !o.Leased()):
 		return stalledPeriod
+	case s == o.Primary && s.Report.TakesSilence:
+		return min(timers.Poll(f.Config.Timers().Silence()), observe.ReportPeriod)
 	}
-	return reportPeriod
+	return observe.ReportPeriod
 }
 
 // strays reports whether s should be told to follow the primary of the in-sync set. That applies to a member, to a

@@ -30,11 +30,11 @@ type outage struct {
 }
 
 // watchOutage updates o.outage: it marks the primary as stranded once it has been unable to commit for about
-// down-after, while other servers could serve.
+// down-after or most of the recovery time, while other servers could serve.
 func (o *Owner) watchOutage() {
 	f, u := o.fleet, &o.outage
 	switch {
-	case o.Leased():
+	case o.Leased() && (f.Config.RecoverWithin == 0 || !o.cannotCommit()): // Leased outlasts a short recovery time.
 		*u = outage{}
 		return
 	case o.Observed(o.Primary).Server != f.Current():
@@ -49,10 +49,20 @@ func (o *Owner) watchOutage() {
 	u.since = cmp.Or(u.since, f.Now)
 	// The primary reports a replica as silent only after one lease period, so that much of down-after has passed already.
 	wait := max(f.Config.DownAfter-syncset.Lease, syncset.Lease)
+	// The recovery time is for a fault that interrupts service. Replicas that come out of a full sync may need longer.
+	if hasJustServed := u.since < o.leasedAt+lapseNoticed; hasJustServed && f.Config.RecoverWithin != 0 {
+		silence := f.Config.Timers().Silence()
+		wait = min(wait, max(silence/2, silence-syncset.Lease))
+	}
 	if slices.ContainsFunc(u.tried, func(other string) bool { return other != run }) {
 		wait = max(wait, retryMin, u.since-u.began)
 	}
 	if !f.Timer.Due(u.since + wait) {
+		return
+	}
+	// Replicas hang up for a full sync too, as after a restore, and only a fresh INFO shows that.
+	if primary := f.Current(); primary.InfoAsked < u.since+wait {
+		primary.Ask(0)
 		return
 	}
 	u.began, u.stranded = cmp.Or(u.began, f.Now), run

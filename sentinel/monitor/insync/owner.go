@@ -145,7 +145,9 @@ func (o *Owner) list() {
 			s.Generation = len(o.survey.Histories) - c.Lineage
 		}
 		s.Copied, s.Keys = o.copied(c), c.Keys
-		s.Copying = c.Syncing || slices.ContainsFunc(meant.Unsynced, func(a ledger.Addr) bool { return f.Same(a, c.Addr) })
+		listed := slices.ContainsFunc(meant.Unsynced, func(a ledger.Addr) bool { return f.Same(a, c.Addr) })
+		hasFinished := c.LinkUp && c.InfoAsked > meant.InfoAt
+		s.Copying = c.Syncing || listed && !hasFinished
 		s.Stranded = slices.Contains(o.outage.tried, c.Report.Run)
 		o.Settled = o.Settled && f.Now >= c.StateSince+settlesAfter
 		direct := c.Role == observe.RoleReplica && c.LinkUp && f.Same(c.Upstream, meant.Addr)

@@ -285,6 +285,12 @@ func (v *Situation) mayJoin(s *Server) bool {
 	return current && outside && s.Answers && s.KeepsUp && s.fit() && !v.doesWithout(s.Report.Run)
 }
 
+// HasSilentMember reports whether the primary waits for an in-sync replica that is silent or slow.
+func (v *Situation) HasSilentMember() bool {
+	isSlow := func(m syncset.Member) bool { return v.isSlow(m.Run) }
+	return v.Leads() && (len(v.Primary.Report.Silent) > 0 || slices.ContainsFunc(v.Agreed.Set.Members, isSlow))
+}
+
 // isSlow reports whether the primary finds that the replica with the given run id acknowledges much later than the
 // fastest member.
 func (v *Situation) isSlow(run string) bool {

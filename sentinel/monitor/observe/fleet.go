@@ -182,6 +182,7 @@ func (f *Fleet) NewServer(a ledger.Addr, role Role) *Server {
 // DropServer closes a server's link.
 func (f *Fleet) DropServer(s *Server) {
 	f.close(s.Link)
+	s.closeLiveness()
 	f.fileBytes -= f.lineBytes()
 }
 

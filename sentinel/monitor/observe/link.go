@@ -11,12 +11,14 @@ import (
 	"valkey/sentinel/warning"
 )
 
-// endpoint is what a link leads to: a Server, or a Sentinel.
+// endpoint is what a link leads to: a Server, its liveness connection, or a Sentinel.
 type endpoint interface {
 	// setup returns the first commands on a new connection.
 	setup(env.Conn) [][]string
 	// Renamed returns command with its name replaced as rename-command says for the other end.
 	Renamed(command []string) []string
+	// question returns the command that serves as PING.
+	question() []string
 	// authProblem returns the kind of warning to raise if the other end refuses the login.
 	authProblem() *warning.Kind
 	// pace returns how often the link should currently dial and PING.
@@ -38,6 +40,8 @@ type endpoint interface {
 type pace struct {
 	// downAfter is the shortest down-after among the primaries that use the link.
 	downAfter time.Duration
+	// recoverWithin is the recovery time, after which a silent connection of any age is replaced; 0 means none.
+	recoverWithin time.Duration
 	// pingEvery is a shorter PING period, used while no PING is unanswered; 0 means none.
 	pingEvery time.Duration
 	// urgent makes the link redial at once and then every redialUrgent.
@@ -119,7 +123,7 @@ func newLink(e *env.Env, to endpoint, a ledger.Addr) *Link {
 	return l
 }
 
-// Server returns the server that the link leads to, nil for a sentinel's link.
+// Server returns the server that the link leads to, nil for a sentinel's link or a liveness connection.
 func (l *Link) Server() *Server {
 	s, _ := l.to.(*Server)
 	return s
@@ -292,6 +296,9 @@ func (l *Link) run() {
 		if l.UpSince() >= pace.deposedAt {
 			limit = max(limit, l.UpSince()+t.MinLinkReconnectPeriod)
 		}
+		if pace.recoverWithin != 0 {
+			limit = min(limit, max(l.PingSince, l.LastPong, l.UpSince())+min(pace.recoverWithin, pace.downAfter/2))
+		}
 		l.expire(env.Commands, limit)
 	}
 	if l.conns[env.PubSub].up {
@@ -339,7 +346,8 @@ func (l *Link) dial(c env.Conn, urgent bool) {
 	conn.wanted = true
 	conn.urgent = urgent
 	conn.since = e.Now
-	e.Do(env.Connect{Link: l.id, Conn: c, Addr: l.Addr, Setup: l.to.setup(c), Sentinel: l.Server() == nil, Urgent: urgent})
+	_, isSentinel := l.to.(*Sentinel)
+	e.Do(env.Connect{Link: l.id, Conn: c, Addr: l.Addr, Setup: l.to.setup(c), Sentinel: isSentinel, Urgent: urgent})
 }
 
 // redial makes the link dial its missing connections at once.
@@ -375,7 +383,7 @@ func (l *Link) lose(c env.Conn) {
 
 func (l *Link) ping() {
 	l.lastPing, l.PingSince = l.env.Now, cmp.Or(l.PingSince, l.env.Now)
-	l.send(l.onPong, []string{"PING"})
+	l.send(l.onPong, l.to.question())
 }
 
 // pong handles a reply to PING. Any reply shows that the link works; a valid one also shows that the instance does.

@@ -214,6 +214,8 @@ func (s *Sentinel) setup(c env.Conn) [][]string { return [][]string{setName(s.li
 // Renamed returns command unchanged, since rename-command does not apply to sentinels.
 func (s *Sentinel) Renamed(command []string) []string { return command }
 
+func (s *Sentinel) question() []string { return []string{"PING"} }
+
 func (s *Sentinel) authProblem() *warning.Kind { return warning.SentinelPass }
 
 func (s *Sentinel) touch() {

@@ -8,6 +8,9 @@ import (
 	"valkey/sentinel/monitor/env"
 )
 
+// ReportPeriod is the longest time between two questions to a server in strict mode.
+const ReportPeriod = syncset.Lease / 4
+
 // Strict holds a server's strict-mode reports: its replies to "SLAVEOF SYNC" about in-sync sets. A server is asked only
 // while some server of its fleet is in strict mode.
 type Strict struct {
@@ -15,8 +18,10 @@ type Strict struct {
 	Report syncset.Report
 	// ReportAsked is when the sentinel sent the strict-mode order that Report answers.
 	ReportAsked time.Duration
-	// PriorOffset is the replication offset in the report before Report.
+	// PriorOffset is the replication offset that the server reported about a ReportPeriod before Report.
 	PriorOffset int64
+	// periodOffset is the offset in the first report of the current ReportPeriod.
+	periodOffset int64
 	// StateSince is when Report.State or Report.Run last changed.
 	StateSince time.Duration
 
@@ -78,8 +83,10 @@ func (s *Server) reported(r Reply, asked time.Duration) {
 	default:
 		before := s.Report
 		s.Report = report
+		if asked >= env.Beat(s.ReportAsked, ReportPeriod) {
+			s.PriorOffset, s.periodOffset = s.periodOffset, report.Offset
+		}
 		s.ReportAsked = asked
-		s.PriorOffset = before.Offset
 		changed := report.Run != before.Run || report.State != before.State
 		if changed {
 			s.StateSince = s.Fleet.Now

@@ -82,6 +82,8 @@ type Server struct {
 	// busy is set if the last reply to PING was BUSY, because a script is running.
 	busy         bool
 	infosPending int
+	// liveness is nil without a recovery time, and for a server that cannot show that it lives.
+	liveness *liveness
 }
 
 // Avoidance says how strongly the choice of a candidate avoids a replica that would take no writes after its promotion.
@@ -140,8 +142,11 @@ func (s *Server) lastAnswer() time.Duration { return max(s.LastGood, s.InfoAt) }
 // Gone reports whether the server is down because it is silent or has crashed. A server that is down for another reason
 // may still take writes.
 func (s *Server) Gone() bool {
-	return s.Down() && (s.Silence() >= s.Fleet.Config.DownAfter || s.Refusing())
+	return s.Down() && (s.Silence() >= s.Fleet.Config.DownAfter || s.lifeless() || s.Refusing())
 }
+
+// MayReturn reports whether the server is gone, and nothing shows that its process has ended.
+func (s *Server) MayReturn() bool { return s.Gone() && s.RefusedSince == 0 }
 
 // CrashDue returns when the server's port will have refused connections for crash-after. It returns 0 if the port is
 // not refusing them, or crash-after is off.
@@ -357,6 +362,7 @@ func (s *Server) connected() {
 	s.InfoSent = 0
 	s.infosPending = 0
 	s.sentAt = 0
+	s.redialLiveness()
 }
 
 func (s *Server) setup(c env.Conn) (out [][]string) {
@@ -378,6 +384,8 @@ func (s *Server) Renamed(command []string) []string {
 	return command
 }
 
+func (s *Server) question() []string { return []string{"PING"} }
+
 func (s *Server) authProblem() *warning.Kind {
 	if s.Fleet.Config.Pass == "" {
 		return warning.AuthPassMissing
@@ -390,12 +398,15 @@ func (s *Server) authProblem() *warning.Kind {
 // partition ends, a new connection gets through at once, whereas TCP takes seconds to retry the old one.
 //
 // Silence is counted from a PING, so the PING period adds to the time of every failover. In strict mode a failover
-// loses nothing and costs only time, so the primary gets frequent PINGs once an operator has lowered down-after.
+// loses nothing and costs only time, so the primary gets frequent PINGs once an operator has lowered down-after. With a
+// recovery time it gets them in any mode.
 func (s *Server) pace() pace {
 	f := s.Fleet
 	p := pace{downAfter: f.Config.DownAfter, urgent: s.IsPrimary() && !s.Down() && s.InfoAt != 0, crashDue: s.CrashDue()}
-	if s.MinSync > 0 && s == f.Current() && p.downAfter < f.Timings.DefaultDownAfter {
-		p.pingEvery = max(p.downAfter/strictPings, strictPingMin)
+	p.recoverWithin = f.Config.RecoverWithin
+	isHasty := p.recoverWithin != 0 || s.MinSync > 0 && p.downAfter < f.Timings.DefaultDownAfter
+	if isHasty && s == f.Current() {
+		p.pingEvery = max(f.Config.Timers().Silence()/strictPings, strictPingMin)
 	}
 	if f.HasDeposed(s) {
 		p.deposedAt, p.urgent = f.MovedAt, p.urgent || f.Now < f.MovedAt+deposedUrgentFor

@@ -146,8 +146,15 @@ func (r *Rehearsal) Update() {
 func (r *Rehearsal) choiceIsNear() bool {
 	f, primary := r.fleet, r.fleet.Primary
 	needsReplicas := func(s *observe.Server) bool { return s.MinSync > 0 || s.Profile.ReplicasNeeded() > 0 }
-	fellSilent := !primary.Answers() && r.running == nil && r.began <= primary.LastGood
+	fellSilent := !isPrompt(primary) && r.running == nil && r.began <= primary.LastGood
 	return fellSilent && len(f.Replicas) > 1 && slices.ContainsFunc(f.Replicas, needsReplicas)
+}
+
+// isPrompt reports whether s answers, and has not used up half of the silence that a recovery time allows it.
+func isPrompt(s *observe.Server) bool {
+	settings := s.Fleet.Config.Timers()
+	mayBeLate := settings.RecoverWithin != 0 && s.PingSince != 0
+	return s.Answers() && (!mayBeLate || !s.Fleet.Timer.Due(s.PingSince+settings.Silence()/2))
 }
 
 // Outdate makes a new round of connection tests due now, because the last results may no longer hold.
@@ -270,7 +277,7 @@ func (r *Rehearsal) cast() (list []*observe.Server) {
 
 // takesPart reports whether s answers and belongs to the fleet. A rehearsal sends credentials to no other server.
 func takesPart(s *classify.Server) bool {
-	return s.Informed() && s.Answers() && !s.Down() && !s.Hidden && !s.Stranger && (s.IsPrimary() || !s.Alias)
+	return s.Informed() && isPrompt(s.Server) && !s.Down() && !s.Hidden && !s.Stranger && (s.IsPrimary() || !s.Alias)
 }
 
 // targetsAmong returns the servers to which the others test a replication connection: the primary, and the replicas

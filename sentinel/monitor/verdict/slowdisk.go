@@ -7,10 +7,6 @@ import (
 	"valkey/sentinel/warning"
 )
 
-// slowDiskRest is how long a primary with a slow disk keeps its role after any failover, completed or not. The
-// primary's load may be what makes a disk slow, and the role must not then keep moving from server to server.
-const slowDiskRest = 5 * time.Minute
-
 // slowDisk is the state for a planned failover away from a primary whose slow disk delays every write in strict mode.
 // Once that server is a replica, it can be dropped from the in-sync set.
 type slowDisk struct {

@@ -143,7 +143,7 @@ func (j *Judge) Propose() {
 	p := j.Fleet.Agreed
 	s := j.Fleet.Current()
 	if f.Failover() != nil {
-		j.slowDisk.restsUntil = f.Now + slowDiskRest
+		j.slowDisk.restsUntil = f.Now + observe.DiskRest
 	}
 	if p == nil || !j.Proposer.Ready() || !f.Same(s.Addr, p.Addr) {
 		return
