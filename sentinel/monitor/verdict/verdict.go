@@ -7,6 +7,7 @@ package verdict
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"time"
 
 	"valkey/sentinel/ledger"
@@ -16,6 +17,7 @@ import (
 	"valkey/sentinel/monitor/insync"
 	"valkey/sentinel/monitor/observe"
 	"valkey/sentinel/monitor/outside"
+	"valkey/sentinel/warning"
 )
 
 const (
@@ -252,6 +254,10 @@ func (j *Judge) mayStart() bool {
 	if f.AgreedLevel < 2 {
 		// At level 1 the ledger would not list the deposed primary, and restarted sentinels would let it take writes.
 		at = max(at, f.LevelDue)
+	}
+	if grace := j.Owner.Grace(); grace != 0 && !f.Timer.Due(f.Primary.DownSince+grace) {
+		f.LogRarely(warning.FailoverWaits.With(f.Primary.Label(), strconv.Itoa(int(grace/time.Second))))
+		return false
 	}
 	return f.Timer.Due(at) && !j.Outsiders.Defers()
 }

@@ -1,0 +1,34 @@
+package insync
+
+import (
+	"slices"
+	"time"
+
+	"valkey/sentinel/ledger"
+)
+
+// copyGrace is how long a silent primary is waited for if its successor would first have to begin a full sync. It is
+// short, because a primary that is gone for good delays that sync by as much.
+const copyGrace = 10 * time.Second
+
+// Grace returns how long the failover of a silent primary should wait, because no successor could serve now. The
+// primary serves at once if it returns. Once it is replaced, it may need a full sync first, and the syncs that it feeds
+// start over.
+func (o *Owner) Grace() time.Duration {
+	f := o.fleet
+	if !o.Active || !o.Owns() || !f.Primary.MayReturn() {
+		return 0
+	}
+	others := slices.DeleteFunc(o.answering(), func(s *Server) bool { return s == o.Primary || s.Gone || !s.fit() })
+	successor := slices.IndexFunc(others, o.Electable)
+	if leader, _ := ledger.AddrOf(o.Agreed.Set.Primary()); successor < 0 || !f.Same(leader, f.Primary.Addr) {
+		return 0
+	}
+	switch needed := others[successor].Report.Min + 1; {
+	case len(others) < needed:
+		return max(f.Config.FailoverTimeout, copyGrace)
+	case len(slices.DeleteFunc(others, func(s *Server) bool { return s.Copying })) < needed:
+		return copyGrace
+	}
+	return 0
+}
