@@ -49,6 +49,9 @@
 //	machine-stays-off      strict: one server returns late from a power cut                nothing-lost, fresh-values
 //	slow-fsync             strict: a replica acknowledges 200 ms late                      nothing-lost, keeps-serving
 //	slow-link              strict: a replica's link has little bandwidth                   writes-resume
+//	server-busy            strict: a long command stops the engine, but not the beats      writes-resume
+//	disk-hangs             strict: the same, while the server waits for its disk           writes-resume
+//	stream-dropped         strict: a firewall forgets a replica's link                     keeps-serving
 //	machines-fail          operated: some or all machines lose power, and stay off         nothing-erased, best-survivor
 //	machine-started        operated: most machines that are off are started                nothing-erased, best-survivor
 //	advice-followed        operated: the operator takes a step that CKQUORUM suggests      nothing-erased, outage-told
@@ -280,6 +283,8 @@
 //	                  sentinel knows, until an operator takes that server back
 //	loss-unseen       losses-told: every copy is gone without a trace: replaced by snapshots that kept their data ids, or
 //	                  lost together with all that any sentinel or server knew of any in-sync set
+//	no-sooner         no-stall: a strict primary is silent and may return, and too few other servers are ready for a
+//	                  successor to serve. It applies for failover-timeout or ten seconds, whichever is longer.
 //	not-in-sync       no-stall, best-candidate: stock would promote a server that may lack acknowledged writes. The
 //	                  newest in-sync set record on any server does not name its process or is another group's, a server
 //	                  has pledged to a later claim, or the candidate was left out of the next set while it was silent,

@@ -41,6 +41,7 @@ const (
 	primaryUnknown exemption = "primary-unknown"
 	voidedByForce  exemption = "voided-by-force"
 	notInSync      exemption = "not-in-sync"
+	noSooner       exemption = "no-sooner"
 	forked         exemption = "forked"
 	historyChosen  exemption = "history-chosen"
 	lossUnseen     exemption = "loss-unseen"
@@ -67,7 +68,7 @@ var exemptions = []exemption{
 	dataGone, unproven, stockElects, firstBoot, votesElsewhere, orderRefused, neverHeard, operatorsPick, oneRoundTrip,
 	outcomeLost, firstPickDown, bootedApart, guestGroup, notAdmitted, newerElsewhere, besideStock, forgotten, rescued,
 	reusedAddress, splitAtBoot, splitByStock, untrustedVotes, replicaCycle, primaryUnknown, voidedByForce, notInSync,
-	forked, historyChosen, lossUnseen, allDestroyed, damageAccepted, memberReplaced, strictOff, regrouped,
+	forked, historyChosen, lossUnseen, allDestroyed, damageAccepted, memberReplaced, strictOff, regrouped, noSooner,
 	placeLost, falseWitness, noReceipts, pointLacking, lineBroken, pastLimit, receiptsExpired, twoCrashes, inTilt, noRoom,
 }
 

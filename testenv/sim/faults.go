@@ -58,6 +58,9 @@ var faults = []fault{
 	{"machine-stays-off", 6, false, (*Fleet).loseMachine},
 	{"slow-fsync", 4, false, (*Fleet).slowFsync},
 	{"slow-link", 6, false, (*Fleet).slowLink},
+	{"server-busy", 4, false, func(f *Fleet, t target) { f.occupy(t.s, t.away) }},
+	{"disk-hangs", 2, false, func(f *Fleet, t target) { f.hangDisk(t.s, t.away) }},
+	{"stream-dropped", 4, false, func(f *Fleet, t target) { f.dropStream(t.s, f.Chance(2)) }},
 
 	{"machines-fail", 10, false, (*Fleet).failMachines},
 	{"machine-started", 12, false, (*Fleet).startMachines},

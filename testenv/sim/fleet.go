@@ -37,6 +37,8 @@ type Shape struct {
 	Replicas  int
 	Quorum    int
 	DownAfter time.Duration
+	// RecoverWithin is the recovery time, or 0.
+	RecoverWithin time.Duration
 	// Timeout is failover-timeout.
 	Timeout time.Duration
 	// Expect is bootstrap-expect; 0 selects its default.
@@ -239,6 +241,7 @@ func (f *Fleet) install(n *node) {
 			Name: name(p), Addr: f.told(p, hostPort(f.of(p)[0].addr())), Quorum: f.Shape.Quorum,
 			DownAfter: f.Shape.DownAfter, FailoverTimeout: f.Shape.Timeout, ParallelSyncs: 1,
 			Notification: "pager", Reconfig: "clients", CrashAfter: f.Shape.CrashAfter, Budget: f.Shape.Budget,
+			RecoverWithin: f.Shape.RecoverWithin,
 		})
 	}
 }

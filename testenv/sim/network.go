@@ -70,6 +70,10 @@ type conn struct {
 	ended bool
 	// stale means that the far end has closed the connection and the near end does not know yet.
 	stale bool
+	// dropped means that a firewall has forgotten the connection.
+	dropped bool
+	// detached means that the far end answers apart from its engine.
+	detached bool
 	// there is the earliest time at which the next message may reach the far end, to keep messages in order.
 	there time.Duration
 	// back is the earliest time at which the next message may reach the near end.
@@ -121,13 +125,13 @@ func (c *conn) send(seq uint64, commands [][]string) {
 	arrive = func() {
 		switch {
 		case c.ended:
-		case !c.n.both(c.from.addr(), c.to.addr()) || c.to.stopped():
+		case !c.n.both(c.from.addr(), c.to.addr()) || c.isUnread():
 			c.there = max(c.there, c.n.w.Now+stallRetry)
 			c.n.w.After(stallRetry, arrive)
 		case !c.to.running() || c.stale:
 			c.end("reset")
 		default:
-			r := c.to.serve(c.from, commands)
+			r := c.serve(commands)
 			c.deliver(func() {
 				c.from.replied(c, monitor.Reply{Link: c.link, Seq: seq, Text: r.text, Items: r.items})
 			})

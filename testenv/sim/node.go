@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"valkey/frontend/outlook"
 	"valkey/quorum/core"
 	"valkey/sentinel/admission"
 	"valkey/sentinel/ledger"
@@ -449,7 +450,7 @@ func isOrder(s monitor.Send) bool {
 			return c[0] == "FAILOVER"
 		}
 		verb, _, _ := strings.Cut(c[2], ":")
-		return verb != "ask" && verb != "named"
+		return verb != "ask" && verb != "named" && verb != outlook.LivenessOrder
 	})
 }
 

@@ -74,7 +74,7 @@ func (s *server) snapshot() snapshot {
 
 // replicate runs one tick of the server: a primary takes writes, and a replica catches up if it reaches its primary.
 func (s *server) replicate() {
-	if !s.up || s.frozen {
+	if s.onlyBeats() || !s.up || s.frozen {
 		return
 	}
 	s.save()

@@ -137,6 +137,7 @@ func (f *Fleet) watchAgain(n *node, p int, last ledger.Addr) {
 	n.ask(func(req uint64) monitor.Event {
 		return monitor.SetPrimary{Req: req, Name: primary, Options: append([]monitor.Option{
 			{Name: "down-after-milliseconds", Value: itoa(int(f.Shape.DownAfter.Milliseconds()))},
+			{Name: "recover-within-milliseconds", Value: itoa(int(f.Shape.RecoverWithin.Milliseconds()))},
 			{Name: "failover-timeout", Value: itoa(int(f.Shape.Timeout.Milliseconds()))},
 		}, f.Shape.controlOptions()...)}
 	})

@@ -34,8 +34,10 @@ type server struct {
 	// endedAt is when a process of this server last ended.
 	endedAt time.Duration
 	// changedAt is when the server last started, lost its connections, or got another role or priority.
-	changedAt time.Duration
-	frozen    bool
+	changedAt  time.Duration
+	frozen     bool
+	occupation occupation
+	flow       flow
 	// skew is the error of the wall clock.
 	skew  time.Duration
 	runID string
@@ -291,6 +293,12 @@ func (s *server) refused(command string) bool {
 }
 
 func (s *server) execute(by endpoint, cmd []string) string {
+	if slices.Equal(cmd, outlook.LivenessCommand()) {
+		if !s.showsLife() {
+			return "-ERR no such order"
+		}
+		return s.alive()
+	}
 	if cmd[0] == "SLAVEOF" && cmd[1] == "SYNC" {
 		return s.obey(cmd[2])
 	}
@@ -410,8 +418,8 @@ func (s *server) info() string {
 	if s.minSync > 0 {
 		line("min_sync_replicas:%d", s.minSync)
 	}
-	if s.strict != nil && s.strict.restored == s.history.ID() {
-		line("%s:%s", outlook.Field, outlook.Outlook{Restored: true})
+	if restored := s.strict != nil && s.strict.restored == s.history.ID(); restored || s.showsLife() {
+		line("%s:%s", outlook.Field, outlook.Outlook{Restored: restored, ShowsLife: s.showsLife()})
 	}
 	second, upTo := s.history.Second()
 	line("master_replid:%s", s.history.ID())

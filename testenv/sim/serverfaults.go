@@ -14,7 +14,7 @@ func (f *Fleet) stopServer(t target) { f.freeze(t.s, t.away) }
 // freeze suspends s for the duration away.
 func (f *Fleet) freeze(s *server, away time.Duration) {
 	f.Logf("%s is stopped", s.addr())
-	s.frozen = true
+	s.frozen, s.occupation = true, occupation{}
 	f.After(away, func() { s.frozen = false })
 }
 

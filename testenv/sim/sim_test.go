@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"valkey/frontend/timers"
 	"valkey/testenv/virtual"
 )
 
@@ -81,6 +82,9 @@ func shapeWith(seed uint64, kept bool) Shape {
 		s.Primaries, s.Replicas = 1, 2+w.Rand.IntN(2)
 		s.MinSync = 1 + w.Rand.IntN(s.Replicas-1)
 		s.OlderServers = w.Chance(3)
+		if w.Chance(2) {
+			s.RecoverWithin = w.Between(timers.RecoverWithinMin, 3*time.Second).Truncate(time.Millisecond)
+		}
 	}
 	s.Kept, s.Neighbour = kept, s.Neighbour && !kept
 	return withControl(s)

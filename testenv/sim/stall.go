@@ -66,7 +66,8 @@ func (c *checker) stalled(n *node, p int) {
 		c.stalls[k] = s
 		c.able++
 	}
-	e := cmp.Or(c.undecidable(n, s), c.unpromotable(n, name(p), candidates), c.control.excuse(name(p)))
+	e := cmp.Or(c.undecidable(n, s), c.unpromotable(n, name(p), candidates), c.control.excuse(name(p)),
+		noSooner.when(c.f.awaitsReturn(n, primary)))
 	if e != noExemption && e != c.denied {
 		s.excuse = e
 	} else {
@@ -79,6 +80,22 @@ func (c *checker) stalled(n *node, p int) {
 		c.failUnless(noStall, s.excuse, "as a stock sentinel, %s would have failed %s over from %s to %s since %.3f",
 			k.by, k.name, primary.addr(), candidates[0].addr(), s.since.Seconds())
 	}
+}
+
+// returnMin is how long a silent strict primary may be waited for while a replica's full sync is under way.
+const returnMin = 10 * time.Second
+
+// awaitsReturn reports whether n may wait for the silent strict primary, because a successor could not serve.
+func (f *Fleet) awaitsReturn(n *node, primary *server) bool {
+	refuses := !primary.up && f.Net.both(n.addr(), primary.addr())
+	waited := min(n.unseen(primary)-f.Shape.DownAfter, f.Now-n.tiltEnds)
+	if primary.strict == nil || refuses || waited > max(f.Shape.Timeout, returnMin) {
+		return false
+	}
+	ready := slices.DeleteFunc(slices.Clone(f.Servers), func(s *server) bool {
+		return n.steadySince(s) > f.Now || s.priority == 0 || !f.check.inSync(n, s)
+	})
+	return len(ready) <= f.Shape.MinSync
 }
 
 // unpromotable returns the exemption that applies if our sentinels must not promote any of stock Sentinel's candidates.

@@ -14,7 +14,7 @@ import (
 var strictFaults = []string{
 	"blackout", "stray-order", "primary-unseen", "forced-failover", "folder-copied", "disk-restored", "begun-anew",
 	"torn-file", "command-fails", "load-fails", "damaged-file", "stray-writes", "slow-link", "slow-fsync",
-	"primary-stranded", "machine-stays-off",
+	"primary-stranded", "machine-stays-off", "server-busy", "disk-hangs", "stream-dropped",
 }
 
 // anyFile picks at random what a restart finds: all data, an older file, or nothing.

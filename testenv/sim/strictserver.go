@@ -105,6 +105,9 @@ type strictProcess struct {
 	older bool
 	// beat is the last heartbeat that this replica has answered.
 	beat beat
+	// acked is the offset in the last acknowledgement that this replica has sent.
+	acked  int64
+	stream strict.StreamWatch
 
 	// recordAt is when the process got the last in-sync set record in its data.
 	recordAt time.Duration
@@ -262,6 +265,7 @@ func (s *server) obey(word string) string {
 	s.sync()
 	r := s.strict.rules.Report(s.holdings(), s.clock())
 	r.TakesHints = r.TakesHints && !s.strict.older
+	r.TakesSilence = r.TakesSilence && !s.strict.older
 	r.TakesChoice = r.TakesChoice && !s.strict.older
 	r.Pristine = r.Pristine && !s.strict.older
 	for _, o := range s.check.f.Servers {
@@ -290,6 +294,7 @@ func (s *server) serveStrictly(writable bool) {
 	if slow := s.check.promises.storm && !s.w.Chance(4); s.logs && !slow {
 		s.sync()
 	}
+	p.rules.Turn(s.last.place().Offset, s.clock())
 	s.lead()
 	nextProbe := p.rules.NextProbe
 	if s.failover.State() == primary.WaitingForSync {
@@ -398,8 +403,10 @@ func (s *server) acknowledge(to *strictProcess) {
 	if s.w.Now < s.slowDiskTill {
 		delay += slowSync
 	}
+	sender, dropped := s.strict, s.isStreamDropped()
 	s.w.After(delay, func() {
-		if p.strict == to && p.up && !p.frozen {
+		sender.acked = offset
+		if p.strict == to && p.up && !p.frozen && !dropped {
 			to.rules.Acknowledged(run, offset, lease)
 			to.rules.Measure(run, offset, p.clock())
 			p.release()
@@ -424,6 +431,7 @@ func (s *server) answerBeat(to *strictProcess, sent time.Duration) {
 	s.strict.beat = beat{to, s.clock(), length}
 	s.strict.rules.Grant(s.clock() + length)
 	to.rules.Answered(s.run(), sent, length)
+	s.watchStream(to)
 }
 
 // inSync reports whether n's group can tell that s has every acknowledged write. The newest in-sync set in any server's
