@@ -2,8 +2,6 @@ package sentinels
 
 import (
 	"fmt"
-	"io"
-	"sync"
 	"time"
 )
 
@@ -15,55 +13,23 @@ type past struct {
 	Server string `json:"aof-oldest-server"`
 }
 
-// pasts asks the servers of each primary how far back their AOFs reach. Servers that do not tell are left out.
-func (k *knowledge) pasts(primaries []Row) ([]past, error) {
-	fleets := make([][]Row, len(primaries))
-	for i, p := range primaries {
-		// Renew the deadline, which the wait for a silent server may have used up.
-		if err := k.conn.SetDeadline(time.Now().Add(askMax)); err != nil {
-			return nil, err
-		}
-		replicas, err := ownView(k.conn, "REPLICAS", p["name"])
-		if err != nil {
-			return nil, err
-		}
-		fleets[i] = append([]Row{p}, replicas...)
-	}
-	found, turns := make([]past, len(primaries)), make(chan struct{}, fleetsAtOnce)
-	var running sync.WaitGroup
-	for i, servers := range fleets {
-		turns <- struct{}{}
-		running.Go(func() { // The goroutine ends within askMax per server.
-			defer func() { <-turns }()
-			found[i] = k.group.longestPast(servers)
-		})
-	}
-	running.Wait()
-	return found, nil
-}
-
-func (g *Group) longestPast(servers []Row) (longest past) {
-	for _, s := range servers {
-		if Unreachable(s) {
-			continue
-		}
-		ms := g.info(s, "persistence").Int("aof_oldest_time") * 1000
+// past returns how far back the AOFs of the servers reach. Servers that do not tell are left out.
+func (v *survey) past() (longest past) {
+	for _, s := range v.servers {
+		ms := s.info.Int("aof_oldest_time") * 1000
 		if ms > 0 && (longest.OldestMs == 0 || ms < longest.OldestMs) {
-			longest = past{ms, s.Addr()}
+			longest = past{ms, s.record.Addr()}
 		}
 	}
 	return longest
 }
 
-// sayPasts writes how far back each fleet can go, if it can.
-func (k *knowledge) sayPasts(w io.Writer, primaries []Row) error {
-	pasts, err := k.pasts(primaries)
-	for i, p := range pasts {
-		if p.OldestMs > 0 {
-			oldest := time.UnixMilli(p.OldestMs)
-			fmt.Fprintf(w, "%s: can go back as far as %s (%s ago), with the AOF of %s\n", primaries[i]["name"],
-				oldest.Format("2006-01-02 15:04:05 -07:00"), max(time.Since(oldest), 0).Truncate(time.Second), p.Server)
-		}
-	}
-	return err
+// timeLayout is how `status` writes a time.
+const timeLayout = "2006-01-02 15:04:05 -07:00"
+
+// String is the line of `status`.
+func (p past) String() string {
+	oldest := time.UnixMilli(p.OldestMs)
+	return fmt.Sprintf("can go back as far as %s (%s ago), with the AOF of %s", oldest.Format(timeLayout),
+		max(time.Since(oldest), 0).Truncate(time.Second), p.Server)
 }

@@ -46,6 +46,8 @@ type primaryReport struct {
 	// LastBackupMs is a Unix time in milliseconds, or 0 if no backup is known.
 	LastBackupMs int64 `json:"last-backup-ms"`
 	past
+	// Promise is null under --check, which asks no server.
+	Promise *promise `json:"promise"`
 }
 
 type replicaReport struct {
@@ -83,12 +85,13 @@ func (k *knowledge) report(w io.Writer) (err error) {
 		for line := range strings.Lines(notes.String()) {
 			r.Notes = append(r.Notes, strings.TrimSpace(line))
 		}
-		pasts, err := k.pasts(primaries)
+		surveys, err := k.surveys(primaries)
 		if err != nil {
 			return err
 		}
-		for i := range pasts {
-			r.Primaries[i].past = pasts[i]
+		for i, fleet := range surveys {
+			r.Primaries[i].past = fleet.past()
+			r.Primaries[i].Promise = new(fleet.promise())
 		}
 	}
 	return json.NewEncoder(w).Encode(r)

@@ -108,6 +108,8 @@ type knowledge struct {
 	members []Row
 	// addrs maps each member's id to its address.
 	addrs map[string]string
+	// others has the records of the other listed sentinels that have answered warnOfOthers, by address and primary name.
+	others map[string]map[string]Row
 
 	// checking is set for status --check.
 	checking bool
@@ -312,7 +314,7 @@ func (k *knowledge) status(w io.Writer) error {
 		if err := k.notes(w, primaries, told.String()); err != nil {
 			return err
 		}
-		return k.sayPasts(w, primaries)
+		return k.saySurveys(w, primaries)
 	}
 	if len(k.stuck) == 0 {
 		fmt.Fprintln(w, "a failover is possible")
