@@ -94,7 +94,9 @@ func (s *Server) Measure(run string, offset int64, now time.Duration) {
 		return
 	}
 	g := s.gauges.ensure(run)
-	g.debt = Debt{Acked: offset}
+	if offset != g.debt.Acked { // A replica that receives nothing still repeats its offset every second.
+		g.debt = Debt{Acked: offset}
+	}
 	if g.awaited && offset >= g.timed.end {
 		g.delay, g.awaited = max(now-g.timed.sent, 0), false
 	}

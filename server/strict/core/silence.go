@@ -89,7 +89,7 @@ func (s *Server) slow(now time.Duration) []string {
 	return runs
 }
 
-// Debt says that a primary has waited For so long to hear from a replica, whose last acknowledgement was of Acked.
+// Debt says how long a primary has waited for a replica to acknowledge more than Acked.
 type Debt struct {
 	Acked int64
 	For   time.Duration
