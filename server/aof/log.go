@@ -100,6 +100,8 @@ type Log struct {
 		// markAppended, markWritten and markSynced are the replication offsets that correspond to the byte counts appended,
 		// written and synced; see Mark.
 		markAppended, markWritten, markSynced int64
+		// rewound is the total by which the replication offset has gone back. Every mark includes it; see markOf.
+		rewound int64
 
 		// busy is true while a goroutine writes to file, which excludes all other writers.
 		busy bool
@@ -250,11 +252,11 @@ func (l *Log) Synced() int64 {
 	case m.waiting:
 		return 0
 	case m.doubted != nil:
-		return m.markTrusted
+		return l.offsetOf(m.markTrusted)
 	case m.synced >= m.effects && m.policy != Never:
-		return m.markAppended
+		return l.offsetOf(m.markAppended)
 	}
-	return m.markSynced
+	return l.offsetOf(m.markSynced)
 }
 
 // Status is the log's state, for INFO.

@@ -495,3 +495,20 @@ func TestSyncErrorEndsWithItsPolicy(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestEarlierSyncDoesNotCoverWritesAfterARewind(t *testing.T) {
+	r := newRig(t, vfs.NewMem(), aof.Always)
+	defer r.log.Close()
+	r.mustStart()
+	r.log.Append(0, number(1))
+	r.log.Mark(place(100))
+	r.log.Commit()
+	r.log.Mark(place(40))
+	r.log.Append(0, number(2))
+	r.log.Mark(place(60))
+	before := r.log.Synced()
+	r.log.Commit()
+	if after := r.log.Synced(); before != 40 || after != 60 {
+		t.Errorf("synced up to %d before the commit, and up to %d after it", before, after)
+	}
+}

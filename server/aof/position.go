@@ -92,8 +92,18 @@ func (l *Log) Mark(p Position) {
 	if l.mu.file != nil && l.unchecked() >= checksumEvery {
 		l.noteSum()
 	}
-	l.mu.markAppended = p.Offset
+	l.mu.markAppended = l.markOf(p.Offset)
 }
+
+// markOf returns the mark for the current replication offset. Unlike offsets, marks never go back, so an fsync from
+// before a rewind cannot vouch for later writes at the same offsets. The lock is held.
+func (l *Log) markOf(offset int64) int64 {
+	l.mu.rewound = max(l.mu.rewound, l.mu.markAppended-offset)
+	return offset + l.mu.rewound
+}
+
+// offsetOf is the reverse of markOf. The lock is held.
+func (l *Log) offsetOf(mark int64) int64 { return max(mark-l.mu.rewound, 0) }
 
 // Note appends an annotation with the replication position last passed to Mark, in its full form (id, offset and
 // database), unless the last such annotation had that form. It is called periodically, with the engine lock held.

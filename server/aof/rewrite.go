@@ -131,7 +131,9 @@ func (l *Log) AddBase(from, base string) error {
 func (w *Rewrite) Switch(at Position) {
 	l := w.log
 	w.on = true
-	w.mark = at.Offset
+	l.mu.Lock()
+	w.mark = l.markOf(at.Offset)
+	l.mu.Unlock()
 	w.cutAt = l.o.Now()
 	if w.next == nil {
 		return
