@@ -30,6 +30,9 @@ type History struct {
 	id, id2 string
 	// second is the offset (counted from 1, as in PSYNC) up to which id2 is valid, or -1 if there is no id2.
 	second int64
+	fork   fork
+	// changed is an offset after which the stream has only inert commands; see IsInert.
+	changed int64
 	// earlier has the older replication ids that the data includes; see Earlier.
 	earlier []Span
 	offset  int64
@@ -157,6 +160,7 @@ func (h *History) Renew() {
 	h.id2 = NoID
 	h.second = -1
 	h.earlier = nil
+	h.fork, h.changed = fork{}, h.offset
 	h.source, h.missed = Source{}, Missed{}
 }
 
@@ -178,6 +182,7 @@ func (h *History) Follow(id string) {
 		h.AddEarlier(Span{h.id2, h.second - 1})
 	}
 	h.id2, h.second = h.id, h.offset+1
+	h.fork = fork{db: h.db, record: h.record}
 	h.id, h.source = id, Source{Idle: h.StrictIdle()}
 }
 
@@ -191,6 +196,7 @@ func (h *History) Adopt(id string, offset int64, db int) {
 	h.second = -1
 	h.earlier = nil
 	h.offset = offset
+	h.fork, h.changed = fork{}, offset
 	h.db = db
 	h.source = Source{}
 	h.missed = Missed{}
@@ -214,6 +220,7 @@ func (h *History) Restore(id string, offset int64, db int, replica bool) {
 	}
 	h.id = successorID(id)
 	h.id2, h.second = id, offset+1
+	h.fork, h.changed = fork{db: db}, h.offset
 	h.Activate()
 }
 
@@ -227,8 +234,8 @@ func (h *History) SetBehind(on bool) { h.behind = on }
 // Behind reports whether the stream lags behind the data; see SetBehind.
 func (h *History) Behind() bool { return h.behind }
 
-// Breaks counts the calls of Renew and Adopt. After either, the data no longer follows from the earlier replication
-// stream, so state derived from that stream is invalid.
+// Breaks counts the calls of Renew, Adopt and Rewind. After each, the data no longer follows from the earlier
+// replication stream, so state derived from that stream is invalid.
 func (h *History) Breaks() uint64 { return h.breaks }
 
 // SetAhead records how many bytes of the primary's stream precede the command that a replica is about to run, but have
@@ -247,8 +254,13 @@ func (h *History) Append(db int, wire []byte) {
 	written := h.Written()
 	h.add(db, wire)
 	h.source.Idle = 0
+	name := commandName(wire)
+	if !IsInert(name) {
+		h.changed = h.offset
+		return
+	}
 	// A former primary that is ahead of its successor only by idle bytes has no write to preserve.
-	if h.Active() && ChangesNothing(commandName(wire)) {
+	if h.Active() && ChangesNothing(name) {
 		h.source.Idle = h.offset - written
 	}
 }
@@ -267,9 +279,16 @@ func (h *History) add(db int, wire []byte) {
 
 // Continue appends a further piece of the command that Append has begun. It implements effects.PieceSink.
 func (h *History) Continue(piece []byte) {
-	if h.tail != nil {
-		h.write(piece)
+	if h.tail == nil {
+		return
 	}
+	if h.changed == h.offset {
+		h.changed += int64(len(piece))
+	}
+	if h.source.Idle > 0 {
+		h.source.Idle += int64(len(piece))
+	}
+	h.write(piece)
 }
 
 // AppendRaw adds bytes exactly as they came from the primary, so that sub-replicas get the identical stream. db is the

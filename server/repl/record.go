@@ -101,6 +101,9 @@ func (h *History) RestoreRecord(set, ancestry string) {
 		return
 	}
 	h.keepRecord(x, a)
+	if h.offset == h.second-1 { // Restore has begun a new id here.
+		h.fork.record = h.record
+	}
 }
 
 // Void marks the data as lacking part of its history. The server has no strict-mode position until its next full sync,

@@ -162,7 +162,7 @@ func (s *server) synchronize(r *server) {
 	if r.strict != nil {
 		r.strict.source = s.strict
 	}
-	if r.replica.Resumes() && h.Can(r.history.ID(), r.history.Offset()+1) == repl.Continue {
+	if r.replica.Resumes() && (h.Can(r.history.ID(), r.history.Offset()+1) == repl.Continue || r.rewindFor(s)) {
 		r.follower.State, r.reader = session.ReplicaOnline, h.Read(r.history.Offset())
 		s.feed(primary.Resumed{F: r.follower})
 		r.step(replica.Answered{Verdict: replica.GoOn, Place: replica.Position{ID: h.ID()}})
@@ -196,6 +196,7 @@ func (s *server) step(ev replica.Event) {
 		switch a := a.(type) {
 		case replica.Resume:
 			if a.ID != "" {
+				s.describeData()
 				s.history.Follow(a.ID)
 				s.dropReplicas()
 			}
@@ -412,6 +413,7 @@ func (s *server) promote() {
 	if s.strict != nil {
 		s.strict.rules.Promote()
 	}
+	s.describeData()
 	s.history.Shift()
 	s.check.f.kept.promoted(s)
 	s.dropReplicas()

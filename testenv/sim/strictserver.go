@@ -30,6 +30,8 @@ type effect struct {
 	values  [keys]*effect
 	// run is the execution behind the latest write by a front port's client, among this command and those before it.
 	run *run
+	// size and sum are those of the data up to this command.
+	size, sum uint64
 
 	// The remaining fields are for the checks.
 	// toldAt is when a client first got the reply to this write, or read its value; 0 if none has.
@@ -204,7 +206,7 @@ func (s *server) emit(set *syncset.Set, key int) *effect {
 	s.history.Append(repl.AnyDB, b)
 	s.add(b)
 	s.changes++
-	e := &effect{prev: s.last, end: s.history.Offset(), set: set}
+	e := &effect{prev: s.last, end: s.history.Offset(), set: set, size: s.size, sum: s.sum}
 	if s.last != nil {
 		e.depth, e.values = s.last.depth+1, s.last.values
 		e.ancestry, e.written = s.last.ancestry, s.last.written
@@ -229,6 +231,7 @@ func (s *server) emitRecord(x syncset.Set) *effect {
 		s.history.Activate()
 	}
 	s.strict.damaged = false
+	s.describeData()
 	return s.emit(&x, -1)
 }
 

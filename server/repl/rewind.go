@@ -1,0 +1,124 @@
+package repl
+
+import (
+	"bytes"
+	"slices"
+
+	"valkey/frontend/syncset"
+	"valkey/internal/invariant"
+)
+
+// After a failover, a server may have stream bytes that the new primary lacks, such as the PINGs of a stalled primary.
+// If those changed no data, the server need not take a full sync. It rewinds: it drops them from its history, and
+// resumes where the two histories part. The replica describes its Leeway, and the primary picks the Junction.
+
+// fork is the state of the stream at the end of the second replication id.
+type fork struct {
+	db     int
+	record record
+	// isElected is true if the current id comes from a promotion by the sentinels.
+	isElected bool
+}
+
+// lineage is equal for two records of one history if only further in-sync sets of the same claim lie between them.
+// Those are the only records that a rewind may drop, so it never changes the ancestry.
+func (r *record) lineage() uint64 { return Fingerprint(r.set.Number.Claim().String() + r.ancestryText) }
+
+// IsInert reports whether a command of the stream leaves the data exactly as it is. It covers more than ChangesNothing,
+// on which servers of all releases must agree.
+func IsInert(name []byte) bool {
+	is := func(word string) bool { return len(name) == len(word) && bytes.EqualFold(name, []byte(word)) }
+	return ChangesNothing(name) || is("SPUBLISH") || is("SELECT") || is("MULTI") || is("EXEC")
+}
+
+// SetChanged records that the last command that was not inert (see IsInert) ends at offset.
+func (h *History) SetChanged(offset int64) { h.changed = offset }
+
+// Elect records that the sentinels have ordered the last promotion. Outside strict mode only that lets replicas rewind,
+// so that a topology which is changed by hand synchronizes as Valkey's does.
+func (h *History) Elect() { h.fork.isElected = true }
+
+// Leeway returns how far the history can be rewound. ok is false if the data may not match the stream.
+func (h *History) Leeway() (l Leeway, ok bool) {
+	l = Leeway{
+		From: min(h.changed, h.offset-h.StrictIdle()), // Only the latter survives a restart.
+		Set:  h.record.set.Number, Lineage: h.record.lineage(), Spans: []Span{{h.id, h.offset}},
+	}
+	if h.id2 != NoID && h.fork.record.lineage() == l.Lineage {
+		l.Spans = append(l.Spans, Span{h.id2, h.second - 1})
+	}
+	return l, h.Active() && !h.Voided() && h.missed.Commands == 0
+}
+
+// Junction returns where a replica with the leeway l can resume, if anywhere. accepted is the in-sync set that this
+// server waits to lead, or zero.
+//
+// In strict mode this server needs a later set than the replica has. That proves that the sentinels have chosen this
+// history, whose stream takes the replica's position forward again.
+func (h *History) Junction(l Leeway, accepted syncset.Number) (j Junction, ok bool) {
+	last := h.record.set
+	isAsynchronous := len(last.Members) == 0 && last.Number == l.Set && h.record.lineage() == l.Lineage
+	if !last.Number.Above(l.Set) && !accepted.Above(l.Set) && !(isAsynchronous && h.fork.isElected) {
+		return j, false
+	}
+	for i, theirs := range l.Spans {
+		switch verdict := h.Can(theirs.ID, theirs.End+1); {
+		case verdict == Continue && i > 0:
+			return Junction{Span: theirs, DB: AnyDB}, theirs.End >= l.From
+		case verdict == BeyondSecond:
+			j = Junction{Span: Span{h.id2, h.second - 1}, DB: h.fork.db, Set: h.fork.record.set}
+			return j, j.End >= l.From && h.holds(j.End) && h.fork.record.lineage() == l.Lineage
+		}
+	}
+	return j, false
+}
+
+// Rewind drops the history after j. It reports false, and changes nothing, if j is outside the Leeway. No reader may be
+// left.
+func (h *History) Rewind(j Junction) bool {
+	invariant.Check(len(h.readers) == 0, "repl: the stream is rewound under %d readers", len(h.readers))
+	l, ok := h.Leeway()
+	reaches := func(s Span) bool { return s.ID == j.ID && s.End >= j.End }
+	if !ok || j.End < l.From || !slices.ContainsFunc(l.Spans, reaches) {
+		return false
+	}
+	if j.Span == (Span{h.id2, h.second - 1}) {
+		j.DB, j.Set = h.fork.db, h.fork.record.set
+	}
+	if j.ID != h.id || j.End < h.second-1 {
+		h.id2, h.second = NoID, -1
+	}
+	h.breaks++
+	h.id, h.db = j.ID, j.DB
+	h.changed = l.From
+	h.source.Idle = max(j.End-h.Written(), 0)
+	h.keepRecord(j.Set, h.record.ancestry)
+	h.truncate(j.End)
+	return true
+}
+
+// truncate makes the stream and the backlog end at offset.
+func (h *History) truncate(offset int64) {
+	isHeld := h.holds(offset)
+	h.offset, h.kept = offset, KeepNothing
+	if !isHeld {
+		h.tail = nil
+		h.Activate()
+		return
+	}
+	var before *block
+	b := h.head
+	for h.memory = b.memory(); b.end() < offset; h.memory += b.memory() {
+		before, b = b, b.next.Load()
+	}
+	// The last block is replaced by a copy, since a reader that has ended may still be sending from it.
+	last := &block{start: b.start, data: make([]byte, len(b.data))}
+	last.fill(b.data[:offset-b.start])
+	if before == nil {
+		h.head = last
+	} else {
+		before.next.Store(last)
+	}
+	h.setTail(last)
+	h.bytes = offset - h.head.start
+}
