@@ -69,6 +69,7 @@ func (h host) Replicate(host string, port int64) {
 func (h host) Promote() {
 	h.s.promote()
 	if h.s.engine.Front.OrderedBySentinel() {
+		h.s.history.Elect()
 		h.s.engine.GraceReplicas()
 	}
 }

@@ -156,7 +156,7 @@ func New(o Options) (*Server, error) {
 	s.primary.Open(primary.Options{
 		Config: c, Engine: s.engine, Storage: &s.storage, FS: s.fs, Log: s.log, Wake: s.loops.Wake, Pause: &s.pause,
 		Awaited: func() bool { return s.awaitsReplicas() || s.uploads.HoldsWrites() }, Users: &s.users,
-		Sessions: &s.sessions.Coverage, LacksSet: s.strict.LacksSet,
+		Sessions: &s.sessions.Coverage, LacksSet: s.strict.LacksSet, AcceptedSet: s.strict.AcceptedSet,
 	})
 	s.uploads.Open(&s.storage, s.primary.DropAll)
 	s.replica.Open(replica.Options{

@@ -56,6 +56,8 @@ type Replica struct {
 	// HasReceipts says that the replica holds receipts: records of which session requests have run. A full sync would
 	// erase them.
 	HasReceipts bool
+	// Leeway is the capability by which the replica offers to resume before its offset, until its first PSYNC.
+	Leeway string
 	// TakesStale says that the client accepts a snapshot from a replica whose link is down, if no stream is to follow it.
 	TakesStale bool
 	// ShortLeases says that the replica understands a strict mode heartbeat that asks for a lease of a specific length.

@@ -9,6 +9,7 @@ import (
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
 	"valkey/frontend/shell"
+	"valkey/frontend/syncset"
 	"valkey/internal/clock"
 	"valkey/internal/datafile"
 	"valkey/internal/vfs"
@@ -37,8 +38,10 @@ type Options struct {
 	Awaited func() bool
 	// LacksSet reports whether the server is a strict primary that has not been given an in-sync set.
 	LacksSet func() bool
-	Users    Users
-	Sessions Sessions
+	// AcceptedSet returns the number of the in-sync set that the server waits to lead, or zero.
+	AcceptedSet func() syncset.Number
+	Users       Users
+	Sessions    Sessions
 }
 
 // Primary serves this server's replicas. All methods need the engine lock.

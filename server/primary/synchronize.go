@@ -32,8 +32,8 @@ func (p *Primary) Synchronize(cl *session.Client, y engine.Sync) error {
 	}
 	cl.Replica.OldSync = y.Old
 	if !y.Old {
-		if p.goesOn(cl, y) {
-			p.resume(p.newFollower(cl, conn), y.Offset)
+		if reply, offset, ok := p.resumption(cl, y); ok {
+			p.resume(p.newFollower(cl, conn), reply, offset)
 			return nil
 		}
 		if p.sparesReceipts(cl.Replica) {
@@ -87,6 +87,24 @@ func (p *Primary) mayFollow(cl *session.Client, y engine.Sync) error {
 	return nil
 }
 
+// resumption returns the reply that accepts a partial resync, and the wire offset from which the stream follows. ok is
+// false if the replica needs a full sync.
+func (p *Primary) resumption(cl *session.Client, y engine.Sync) (reply string, offset int64, ok bool) {
+	h, r := p.history, cl.Replica
+	leeway, mayRewind := repl.ParseLeeway(r.Leeway)
+	r.Leeway = "" // The second PSYNC of a dual-channel sync is about the snapshot.
+	if mayRewind && h.Can(y.ID, y.Offset) != repl.Continue {
+		if j, found := h.Junction(leeway, p.AcceptedSet()); found {
+			return "+REWIND " + h.ID() + " " + j.String(), j.End + 1, true
+		}
+	}
+	reply = "+CONTINUE"
+	if r.PSync2 {
+		reply += " " + h.ID()
+	}
+	return reply, y.Offset, p.goesOn(cl, y)
+}
+
 // goesOn reports whether a replica can resume with a partial resync. If it cannot, goesOn logs why.
 func (p *Primary) goesOn(cl *session.Client, y engine.Sync) bool {
 	h, log := p.history, p.Log
@@ -123,12 +141,8 @@ func (p *Primary) goesOn(cl *session.Client, y engine.Sync) bool {
 
 // resume accepts a partial resync from offset, which counts from 1 as on the wire. No SELECT is needed, since the
 // replica knows which database is selected there.
-func (p *Primary) resume(f *follower, offset int64) {
-	if f.PSync2 {
-		f.outlet.Say("+CONTINUE " + p.history.ID() + "\r\n")
-	} else {
-		f.outlet.Say("+CONTINUE\r\n")
-	}
+func (p *Primary) resume(f *follower, reply string, offset int64) {
+	f.outlet.Say(reply + "\r\n")
 	f.reader = p.history.Read(offset - 1)
 	p.feedStream(f)
 	f.conn.Pull()

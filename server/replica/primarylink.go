@@ -258,6 +258,9 @@ func (f *primaryLink) introduce(l *link.Link) (who link.Introduction, err error)
 		}
 		if f.core.Resumes() {
 			who.ID, who.Offset = r.history.ID(), r.history.Offset()
+			if leeway, ok := r.history.Leeway(); ok {
+				who.Leeway = leeway.String()
+			}
 		}
 		return f.step(core.Met{})
 	})
@@ -276,6 +279,11 @@ func (f *primaryLink) answered(a link.Answer) error {
 		}
 		f.answer, f.copyBytes = a, 0
 		f.copied.Store(0)
+		if a.Junction != "" {
+			if err := f.rewind(a.Junction); err != nil {
+				return err
+			}
+		}
 		ev := core.Answered{Place: core.Position{ID: a.ID, Offset: a.Offset}}
 		switch a.Verdict {
 		case link.Continue:
@@ -300,6 +308,9 @@ func (f *primaryLink) resume(id string) {
 	if id != "" {
 		h.Follow(id)
 		f.r.DropReplicas()
+	}
+	if f.answer.Junction != "" { // The primary allows rewinding, so this server's replicas may do it too.
+		h.Elect()
 	}
 	h.Activate()
 	if h.Missed().Commands == 0 {

@@ -247,13 +247,7 @@ func (f *primaryLink) hold(cmds []link.Command, raw []byte, start int64) (n, siz
 			}
 			n++
 			size += ahead[i].Size
-			f.idle += int64(ahead[i].Size)
-			if !idle && !f.onlySelects(ahead[i].Argv) {
-				f.idle = 0
-			} else if argv := ahead[i].Argv; len(argv) == 2 && command.IsToken(argv[0], "PING") {
-				before := len(f.held) + size - ahead[i].Size // bytes that were executed but are not in the history yet
-				f.r.history.ReadRecord(string(argv[1]), f.r.history.Offset()+int64(before))
-			}
+			f.noteExecuted(&ahead[i], idle, f.r.history.Offset()+int64(len(f.held)+size))
 			if cl.Multi == nil {
 				whole = size
 			}
@@ -265,15 +259,32 @@ func (f *primaryLink) hold(cmds []link.Command, raw []byte, start int64) (n, siz
 	return n, size
 }
 
+// noteExecuted records what a command that ends at the offset end has done to the data. idle is its result of
+// keepsAlive.
+func (f *primaryLink) noteExecuted(cmd *link.Command, idle bool, end int64) {
+	h, argv := f.r.history, cmd.Argv
+	if !idle && !repl.IsInert(argv[0]) {
+		h.SetChanged(end)
+	}
+	f.idle += int64(cmd.Size)
+	// An open transaction is not in the history yet, so its bytes must not count as the history's idle end.
+	if f.client.Multi != nil || !idle && !f.onlySelects(argv) {
+		f.idle = 0
+	}
+	if idle && len(argv) == 2 && command.IsToken(argv[0], "PING") {
+		h.ReadRecord(string(argv[1]), end-int64(cmd.Size))
+	}
+}
+
 // keepsAlive reports whether a command of a primary's stream has no effect on data.
 func keepsAlive(argv [][]byte) bool {
 	return len(argv) == 0 || repl.ChangesNothing(argv[0])
 }
 
 // onlySelects reports whether a command is a SELECT that strict mode counts as idle, as the primary does. A new primary
-// sends one before the first hello of a sentinel. Within a transaction it is not in the history yet.
+// sends one before the first hello of a sentinel.
 func (f *primaryLink) onlySelects(argv [][]byte) bool {
-	return command.IsToken(argv[0], "SELECT") && f.client.Multi == nil && f.r.history.RecordText() != ""
+	return command.IsToken(argv[0], "SELECT") && f.r.history.RecordText() != ""
 }
 
 // record appends raw[:whole] to the history, and holds back the rest, which is an unfinished transaction. A link that

@@ -417,6 +417,12 @@ func (m *Mode) LacksSet() bool { return m.on && m.rules.State() == syncset.Idle 
 // Awaited reports whether the server has accepted an in-sync set, but does not lead it yet.
 func (m *Mode) Awaited() bool { return m.rules.State() == syncset.Waiting }
 
+// AcceptedSet returns the number of the in-sync set that the server waits to lead, or zero.
+func (m *Mode) AcceptedSet() syncset.Number {
+	x, _, _ := m.rules.Due(m.now)
+	return x.Number
+}
+
 // Acknowledged is called when replica cl has acknowledged an offset. That may advance the committed offset and renew
 // the lease.
 func (m *Mode) Acknowledged(cl *session.Client) {

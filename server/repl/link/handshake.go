@@ -34,6 +34,8 @@ type Introduction struct {
 	ID string
 	// Offset is the replica's replication offset under ID.
 	Offset int64
+	// Leeway is the REPLCONF capability that offers to resume before Offset, or empty; see repl.Leeway.
+	Leeway string
 	// Failover sends PSYNC FAILOVER: this server was the primary, and asks the other to take over.
 	Failover bool
 	// Ended is used only with Failover. It is the number of the in-sync set whose primary this server has ceased to be, or
@@ -91,6 +93,8 @@ type Answer struct {
 	Offset int64
 	// DB is the database that the stream has selected at Offset. It is NoDB if the snapshot's header has it instead.
 	DB int
+	// Junction, unless empty, is the repl.Junction to which the replica must rewind before the stream resumes.
+	Junction string
 
 	// clientID is the primary's client id for the second connection, under which it reserves the stream.
 	clientID string
@@ -234,6 +238,9 @@ func (h *Handshake) introduce() []byte {
 	if who.HasReceipts {
 		capabilities = append(capabilities, "capa", "has-receipts")
 	}
+	if who.Leeway != "" {
+		capabilities = append(capabilities, "capa", who.Leeway)
+	}
 	if who.ShardNode != "" {
 		capabilities = append(capabilities, "capa", who.ShardNode)
 	}
@@ -301,6 +308,8 @@ func (h *Handshake) verdict(line string) (Step, error) {
 			a.ID = words[1]
 		}
 		return Step{Answer: a}, nil
+	case len(words) > 2 && words[0] == "+REWIND" && len(words[1]) == idBytes:
+		return Step{Answer: Answer{Verdict: Continue, ID: words[1], Junction: strings.Join(words[2:], " ")}}, nil
 	case strings.HasPrefix(line, "+DUALCHANNELSYNC"):
 		if !h.who.DualChannel {
 			return Step{}, errUnaskedChannel

@@ -3,8 +3,8 @@ package link
 import "time"
 
 const (
-	// lineMax is the longest line that a primary may send before the stream begins.
-	lineMax = 1024
+	// lineMax is the longest line that a primary may send before the stream begins. It fits any in-sync set.
+	lineMax = 32 << 10
 	// bufferBytes is the initial size of the read buffer.
 	bufferBytes = 64 << 10
 	// bufferBusy is the size up to which the buffer doubles when a read has filled it. Larger reads pay off, since each

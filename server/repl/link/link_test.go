@@ -259,7 +259,7 @@ func TestVerdicts(t *testing.T) {
 	}
 	full := welcome + "+FULLRESYNC " + id + " 0\r\n"
 	for _, says := range []string{
-		"-ERR no ping\r\n", "+PONG\r\n" + strings.Repeat("x", 5000),
+		"-ERR no ping\r\n", "+PONG\r\n" + strings.Repeat("x", 40<<10),
 		welcome + "+DUALCHANNELSYNC\r\n" + set, // Dual channel was not offered, and no stream may begin without a snapshot.
 		full + "-ERR gone\r\n", full + "hello\r\n", full + "$-4\r\n",
 	} {
