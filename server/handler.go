@@ -136,6 +136,7 @@ func (h *handler) run(conns *shell.Conns, cmd *netloop.Command, p *engine.Prepar
 	case cmd.Err == nil:
 		conns.Lend(cmd.Conn, cl)
 		h.s.engine.Execute(p)
+		h.s.recheckLease()
 	case errors.Is(cmd.Err, netloop.ErrNoMemory):
 		h.s.engine.RefuseUnread(cl)
 	default:

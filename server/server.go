@@ -87,10 +87,12 @@ type Server struct {
 	replica  replica.Replica
 	strict   strict.Mode
 	sessions sessions.Keeper
-	users    aclsync.Sync
-	cluster  *cluster.Node   // nil unless cluster-enabled
-	mover    *slotmove.Mover // nil unless cluster-enabled
-	shard    *shard.Shard    // nil outside a strict cluster
+	// leaseCheckedNs is when strict mode last checked the lease, by the clock of Front.LastNs.
+	leaseCheckedNs int64
+	users          aclsync.Sync
+	cluster        *cluster.Node   // nil unless cluster-enabled
+	mover          *slotmove.Mover // nil unless cluster-enabled
+	shard          *shard.Shard    // nil outside a strict cluster
 	// pause implements DEBUG PAUSE-AFTER-FORK; see debugging.StopAtCopies.
 	pause shell.Pause
 

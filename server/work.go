@@ -1,6 +1,8 @@
 package server
 
 import (
+	"time"
+
 	"valkey/internal/clock"
 	"valkey/server/engine/change"
 	"valkey/server/engine/observe"
@@ -9,9 +11,25 @@ import (
 
 // before begins a batch of an event loop. The caller holds the engine lock.
 func (s *Server) before() {
-	s.strict.Begin()
+	s.checkLease()
 	if o := &s.engine.Observers; o.WantAnnouncements() {
 		o.Announce(observe.Announcement{Kind: observe.BatchBegins})
+	}
+}
+
+func (s *Server) checkLease() {
+	s.leaseCheckedNs = s.engine.Front.LastNs
+	s.strict.Begin()
+}
+
+// leaseCheckLasts is how long a batch runs on one check of the lease.
+const leaseCheckLasts = 20 * time.Millisecond
+
+// recheckLease is called after each command. A long command or a stall may have got the primary replaced, and a write
+// in the rest of the batch would then cost it a full sync.
+func (s *Server) recheckLease() {
+	if s.engine.Front.LastNs-s.leaseCheckedNs >= int64(leaseCheckLasts) {
+		s.checkLease()
 	}
 }
 

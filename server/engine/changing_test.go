@@ -10,6 +10,7 @@ import (
 	"valkey/frontend/command"
 	"valkey/server/engine"
 	"valkey/server/engine/state"
+	"valkey/server/strict/barrier"
 )
 
 func TestChangeGateStopsEveryAuthor(t *testing.T) {
@@ -84,5 +85,20 @@ func TestChangeGatePacesEviction(t *testing.T) {
 	}
 	if n := x.Store.DB(0).Len(); n != 0 {
 		t.Errorf("%d keys are left after the replicas have caught up", n)
+	}
+}
+
+func TestChangeGateKeepsKeysWithoutALease(t *testing.T) {
+	x := newTrial(t, "probe", command.Write)
+	e := x.Engine
+	x.send(x.Client("c1"), "HSET victim f v", "HSETEX brief PX 1 FIELDS 1 f v")
+	for _, serves := range []bool{false, true} {
+		x.barrier.Enable(barrier.Access{HasSet: true, Serves: serves})
+		x.Advance(time.Second)
+		x.Config.Maxmemory, x.Config.MaxmemoryPolicy = 1, configs.PolicyAllkeysRandom
+		x.Do("PING")
+		if expired, evicted := e.Stats.ExpiredFields > 0, e.Stats.EvictedKeys > 0; expired != serves || evicted != serves {
+			t.Errorf("with a lease: %t, expiry: %t, eviction: %t", serves, expired, evicted)
+		}
 	}
 }

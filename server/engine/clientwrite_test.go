@@ -30,6 +30,7 @@ var clientObstacles = map[change.Obstacles]struct {
 }{
 	change.NoSet:   {"no set", func(_ *testing.T, x *trial) { x.barrier.Enable(barrier.Access{}) }, "waits"},
 	change.Restore: {"restore", holdWritesForRestore, "LOADING"},
+	change.NoLease: {"no lease", func(_ *testing.T, x *trial) { x.barrier.Enable(barrier.Access{HasSet: true}) }, "waits"},
 	change.Pause: {"pause", func(_ *testing.T, x *trial) {
 		x.Engine.Pause(x.Engine.Now().Add(time.Hour), false)
 	}, "waits"},
@@ -65,7 +66,7 @@ func TestClientWriteMeetsEveryObstacle(t *testing.T) {
 		{name: "transaction", queued: "probe k", last: "EXEC"},
 		{name: "script", last: "EVAL return(redis.call('probe',KEYS[1])) 1 k"},
 	}
-	for obstacle := change.Obstacles(1); obstacle != 0; obstacle <<= 1 {
+	for obstacle := change.Obstacles(1); change.All.Has(obstacle); obstacle <<= 1 {
 		tt, ok := clientObstacles[obstacle]
 		if !ok {
 			t.Errorf("the obstacle %#b has no case", obstacle)

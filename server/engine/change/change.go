@@ -13,7 +13,7 @@ import (
 )
 
 // Obstacles is a set of reasons for which the data may not change.
-type Obstacles uint8
+type Obstacles uint16
 
 // The obstacles.
 const (
@@ -25,6 +25,10 @@ const (
 	Load                             // The data is still being loaded.
 	AsyncLoad                        // New data is being loaded while the old data is served.
 	Replica                          // The server is a replica, so the primary decides on changes.
+	NoLease                          // The primary may have been replaced, and a change would then cost it a full sync.
+
+	// All is the set of all obstacles.
+	All Obstacles = 1<<iota - 1
 )
 
 // Author is a source of changes. Its value is the set of obstacles that stop it.
@@ -38,13 +42,13 @@ const (
 	// Unadmitted is running code that was not admitted as a write command, such as a module's callback.
 	Unadmitted = Command | Author(Pause)
 	// Background is a module's timer or thread that has yet to start, and so can still wait.
-	Background = Unadmitted | Author(SlotPause|Congestion)
+	Background = Unadmitted | Author(SlotPause|Congestion|NoLease)
 	// Expiry is the deletion of expired keys that reads come across, and Sweep is active expiry in the background.
-	Expiry = Unadmitted | Author(Load|Replica)
+	Expiry = Unadmitted | Author(Load|Replica|NoLease)
 	Sweep  = Expiry | Author(Congestion)
 	// Eviction deletes keys to make room for writes, and Shrinking does so to bring memory down to maxmemory. Neither may
 	// run during a load, or the rest of an append-only file would be applied to missing keys.
-	Eviction  = Unadmitted | Author(Load|AsyncLoad)
+	Eviction  = Unadmitted | Author(Load|AsyncLoad|NoLease)
 	Shrinking = Eviction | Author(Congestion)
 	// Migration deletes the keys that MIGRATE has delivered.
 	Migration = Unadmitted | Author(Replica)
@@ -59,7 +63,7 @@ const (
 // Closing is the server states that can forbid changes to the data: whenever there is an obstacle, at least one of them
 // is set.
 const Closing = state.StreamBlocked | state.Restoring | state.Paused | state.Congested | state.Loading |
-	state.AsyncLoading | state.Replica
+	state.AsyncLoading | state.Replica | state.Unleased
 
 // Gate decides, for one server, who may change the data now. The engine lock guards it.
 type Gate struct {
@@ -85,6 +89,7 @@ func (g *Gate) Obstacles(by Author) Obstacles {
 
 func (g *Gate) current() Obstacles {
 	return NoSet.when(g.states.Any(state.StreamBlocked)) |
+		NoLease.when(g.states.Any(state.Unleased)) |
 		Restore.when(g.states.Any(state.Restoring)) |
 		Pause.when(g.pauses.Holds(waiting.Writes|waiting.All)) |
 		SlotPause.when(g.pauses.HoldsAnySlot()) |

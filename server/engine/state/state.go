@@ -21,6 +21,7 @@ const (
 	StreamBlocked                 // Nothing may be added to the replication stream.
 	Restoring                     // A backup is about to replace the data.
 	Congested                     // The replicas are behind, so background work must not add to the stream.
+	Unleased                      // A strict primary has no lease, so background work must not change the data.
 	ModuleWork                    // A module has callbacks to run before the running command ends.
 	ModuleWatches                 // A module filters commands, or is told how they end.
 	ModuleExpiry                  // A module is told of keys that expire.

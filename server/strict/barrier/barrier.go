@@ -107,7 +107,7 @@ func Attach(e *engine.Engine) *Barrier {
 	for _, check := range []engine.Check{
 		{Name: "former primary", Stage: engine.StageDelay, When: state.Replica, Parallel: b.misleadsNobody,
 			Client: b.formerPrimary},
-		{Name: "lease", Stage: engine.StageDelay, When: b.notServing, Client: b.awaitLease},
+		{Name: "lease", Stage: engine.StageDelay, When: b.notServing, Client: b.awaitLease, Retry: b.awaitLease},
 		{Name: "write window", Stage: engine.StageDelay, When: b.throttled, Parallel: engine.PassesReads,
 			Client: b.awaitWindow, Import: b.awaitWindow},
 		{Name: "commit mark", Stage: engine.StageRun, When: b.enabled, Parallel: b.allCommitted,
@@ -177,7 +177,7 @@ func (b *Barrier) Reconsider() {
 func (b *Barrier) allow(a Access) {
 	b.access = a
 	b.server.States.Set(state.StreamBlocked, !a.HasSet)
-	b.server.States.Set(b.notServing, !a.Serves)
+	b.server.States.Set(b.notServing|state.Unleased, !a.Serves)
 	b.server.Pauses.Recheck()
 }
 
