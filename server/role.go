@@ -56,7 +56,7 @@ func (s *Server) promote() {
 // runningSession identifies the kept session (a client connection that survives failovers) whose command is running,
 // for strict.Options.Running.
 func (s *Server) runningSession() (r strict.Running) {
-	r.Session, r.Number = s.sessions.Coverage.Running()
+	r.Session, r.Number, r.Request = s.sessions.Coverage.Running()
 	return r
 }
 

@@ -200,7 +200,10 @@ var situations = map[string]situation{
 		x.Engine.Pauses.PauseSlots(slots, c.Now()+1000)
 	}},
 	"former primary": {prepare: func(x *trial) { x.barrier.Named(true) }, arm: setStates(state.Replica)},
-	"lease":          {arm: func(x *trial, _ *engine.Call) { x.barrier.Enable(barrier.Access{HasSet: true}) }},
+	"too slow": {prepare: func(x *trial) {
+		x.client.Kept = &session.Kept{Coverage: session.Coverage{RequestEnd: 1, HogFirst: 1, HogLast: 1}}
+	}},
+	"lease": {arm: func(x *trial, _ *engine.Call) { x.barrier.Enable(barrier.Access{HasSet: true}) }},
 	"write window": {prepare: func(x *trial) {
 		x.Engine.History.Activate()
 		x.barrier.Enable(barrier.Access{HasSet: true, Serves: true})

@@ -1,6 +1,7 @@
 package sessions
 
 import (
+	"valkey/frontend/keep"
 	"valkey/frontend/resp"
 	"valkey/server/engine/effects"
 	"valkey/server/engine/state"
@@ -17,6 +18,7 @@ var (
 	// asideLong is the type byte for the decimal length of a long receipts.Message, which follows in pieces.
 	asideLong  = []byte("L")
 	asidePiece = []byte("P") // asidePiece is the type byte for a piece of a long receipts.Message.
+	asideHog   = []byte("H") // asideHog is the type byte for a keep.Hog.
 )
 
 var wordsProbe = [][]byte{[]byte("PING")}
@@ -75,12 +77,13 @@ func (c *Coverage) Opening() (wire []byte) {
 }
 
 // opening returns the messages that a replica needs before any other: a copy of the receipts (records of which session
-// requests have run), and the cached scripts. Each message is a list of byte slices.
+// requests have run), the cached scripts and the last hog. Each message is a list of byte slices.
 func (c *Coverage) opening() [][][]byte {
 	var table receipts.Message
 	c.table.Copy(&table)
 	scripts := resp.AppendCommand(nil, c.Engine.Scripts().Export(scriptBytesMax)...)
-	return append(inPieces(table.Bytes()), [][]byte{asideScripts, scripts})
+	hog := []byte(c.hog.String())
+	return append(inPieces(table.Bytes()), [][]byte{asideScripts, scripts}, [][]byte{asideHog, hog})
 }
 
 // sendScripts passes a change of the script cache on to the replicas. For a SCRIPT LOAD from a crash-protected session
@@ -110,6 +113,8 @@ func (c *Coverage) TakeAside(message []byte) {
 		c.beginLong(body)
 	case asidePiece[0]:
 		c.takePiece(body)
+	case asideHog[0]:
+		c.hog.Hog = keep.ParseHog(string(body))
 	case asideScripts[0]:
 		words, _, _ := new(resp.Parser).Next(append([]byte(nil), body...), nil, &resp.Limits{BulkMax: len(body)})
 		c.scripts = append(c.scripts, words...) // A malformed message yields no words.

@@ -81,6 +81,7 @@ func (c *Coverage) cover(cl *session.Client) *cover {
 
 // Finished implements session.Cover.
 func (v *cover) Finished() {
+	v.all.running.endRequest(v)
 	cl := v.client
 	switch {
 	case !v.all.isLeading():

@@ -53,6 +53,8 @@ type Coverage struct {
 	outage    outage
 	running   running
 
+	hog hog
+
 	// leftAt is the replication offset at which the server was demoted, until it has told its replicas to drop their
 	// records of which session requests have run. Otherwise it is 0.
 	leftAt int64
@@ -78,6 +80,7 @@ const (
 
 func (c *Coverage) open(o Options) {
 	*c = Coverage{Options: o, leading: o.Engine.States.New(), covers: map[receipts.Key]*cover{}}
+	c.hog.refusing = o.Engine.States.New()
 	o.Engine.Observers.Add(observe.Observer{When: c.leading | state.Replica, Disconnected: c.disconnected})
 }
 
@@ -116,6 +119,7 @@ func (c *Coverage) step(nowMs clock.Instant) (nextMs clock.Instant) {
 		return 0
 	}
 	c.endTurn(nil)
+	c.followHog()
 	c.checkHistory()
 	c.backlog.age(nowMs)
 	c.importScripts()

@@ -3,6 +3,7 @@ package sessions
 import (
 	"math/rand/v2"
 
+	"valkey/frontend/keep"
 	"valkey/frontend/session"
 	"valkey/frontend/shell"
 	"valkey/internal/clock"
@@ -63,6 +64,9 @@ func (k *Keeper) Open(o Options) {
 	e.AddCheck(engine.Check{
 		Name: "kept session", Stage: engine.StageRouting, When: k.failingOver, Client: awaitHandOver,
 	})
+	e.AddCheck(engine.Check{
+		Name: "too slow", Stage: engine.StageRouting, When: k.Coverage.hog.refusing, Client: refuseHog,
+	})
 }
 
 // Expect implements replication.Sessions.
@@ -71,15 +75,15 @@ func (k *Keeper) Expect(scripts [][]byte) {
 	k.engine.Scripts().Import(scripts)
 }
 
-// Promoted is called when the server has become a primary. hog, unless empty, names the session (as Coverage.Running
-// does) whose command kept the former primary busy until it was replaced.
-func (k *Keeper) Promoted(hog string) {
+// Promoted is called when the server has become a primary. hog, unless zero, has kept the former primary busy until it
+// was replaced.
+func (k *Keeper) Promoted(hog keep.Hog) {
 	if k.expected {
 		k.engine.Front.PubSub.Journal, k.journalEndMs = new(session.Journal), k.engine.Now()+journalMs
 	}
 	k.expected = false
 	k.Coverage.promoted()
-	k.Coverage.condemn(hog)
+	k.Coverage.noteHog(hog)
 }
 
 // Step runs at the end of a batch. It returns when it must run next, or 0.

@@ -89,6 +89,7 @@ func (c *Coverage) complete(r *recovery, cl *session.Client) {
 	if v := coverOf(cl); v != nil {
 		v.former = r.key
 	}
+	c.blame(r, cl)
 	cl.W.Raw(r.found.Replies)
 	if cl.Subs.Count() > 0 {
 		c.backlog.redeliver(cl, r.found.Offset)

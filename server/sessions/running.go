@@ -3,8 +3,6 @@ package sessions
 import (
 	"encoding/hex"
 	"sync/atomic"
-
-	"valkey/server/sessions/receipts"
 )
 
 // running lets other goroutines see which crash-protected session (see [cover]) is executing in the engine. A turn is
@@ -13,13 +11,27 @@ type running struct {
 	cover atomic.Pointer[cover]
 	// number counts how many times a session has started to execute.
 	number atomic.Uint64
+	// request is the position in the session's input at which its running request ends, or 0 between two.
+	request atomic.Uint64
 }
 
 // Begins implements session.Cover.
 func (v *cover) Begins() {
-	if r := &v.all.running; r.cover.Load() != v && !v.all.Engine.Busy() {
+	if v.all.Engine.Busy() {
+		return
+	}
+	r := &v.all.running
+	if r.cover.Load() != v {
 		r.number.Add(1)
 		r.cover.Store(v)
+	}
+	r.request.Store(v.client.Kept.RequestEnd)
+}
+
+// endRequest keeps whatever the engine does next from being blamed on the request that v's session has just run.
+func (r *running) endRequest(v *cover) {
+	if r.cover.Load() == v {
+		r.request.Store(0)
 	}
 }
 
@@ -32,24 +44,11 @@ func (c *Coverage) endTurn(v *cover) {
 }
 
 // Running returns the key, in hexadecimal, of the crash-protected session (see [cover]) that is executing, or "".
-// number changes each time a session starts to execute. It needs no lock.
-func (c *Coverage) Running() (session string, number uint64) {
+// number changes each time a session starts to execute, and request is as in keep.Hog. It needs no lock.
+func (c *Coverage) Running() (session string, number, request uint64) {
 	v := c.running.cover.Load()
 	if v == nil {
-		return "", 0
+		return "", 0, 0
 	}
-	return hex.EncodeToString(v.key[:]), c.running.number.Load()
-}
-
-// condemn marks a session whose command kept the former primary busy until it was replaced. The session is closed when
-// it arrives here or at a later primary, so that the command does not run again. session is a key from
-// [Coverage.Running].
-func (c *Coverage) condemn(session string) {
-	key, err := hex.DecodeString(session)
-	if err != nil || len(key) != len(receipts.Key{}) || !c.isLeading() {
-		return
-	}
-	c.Log.Warn().Msg("A command of a kept session has kept the former primary busy until it was replaced. " +
-		"That session is closed, and the command is not run again")
-	c.message.Condemn(receipts.Key(key), c.Engine.History.Offset())
+	return hex.EncodeToString(v.key[:]), c.running.number.Load(), c.running.request.Load()
 }

@@ -38,7 +38,7 @@ type sender struct {
 	run string
 	// takesLength is true if the replica understands heartbeats that ask for a specific lease length.
 	takesLength bool
-	// takesDebt is true if it understands heartbeats with a core.Debt.
+	// takesDebt is true if it understands heartbeats with a core.Debt, and with a hog's request.
 	takesDebt bool
 	// acked and owed are the fields of that debt. A pair from two batches at worst restarts the replica's count.
 	acked, owed atomic.Int64
@@ -96,7 +96,8 @@ func (s *sender) send(ctx context.Context, conn link.BeatConn, b *beats) {
 		beat := link.Beat{News: b.news.Load(), Lease: syncset.Lease}
 		if s.takesLength {
 			beat.Lease = pace.Length(time.Duration(b.hint.Load()), time.Duration(b.silence.Load()))
-			beat.Hog = watch.look(b.running())
+			watch.look(b.running(), core.BeatPeriod(beat.Lease))
+			beat.Hog = watch.hog(s.takesDebt).String()
 		}
 		if s.takesDebt {
 			beat.Owed, beat.Acked = time.Duration(s.owed.Load()), s.acked.Load()

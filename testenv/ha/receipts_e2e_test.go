@@ -188,7 +188,7 @@ func TestScriptThatHangsAPrimaryIsNotRunAgain(t *testing.T) {
 	if err := f.SetDownAfter(t.Context(), time.Second); err != nil {
 		t.Fatal(err)
 	}
-	hog.play(`EVAL "redis.call('INCR', 'n') while true do end" 0 => CLOSED`)
+	hog.play(`EVAL "redis.call('INCR', 'n') while true do end" 0 => TOOSLOW`, "PING => PONG")
 	f.connect("EXISTS n => 0", "RPUSH jobs x => 1")
 	bystander.play("=> [jobs x]")
 }

@@ -33,7 +33,7 @@ type Beat struct {
 	News int64
 	// Lease is the length of the lease that the answer grants, in whole milliseconds.
 	Lease time.Duration
-	// Hog names the front-port session whose command the primary is stuck in. It is normally empty.
+	// Hog is the text of a keep.Hog: the request that the primary is stuck in. It is normally empty.
 	Hog string
 	// Acked is the offset in the last acknowledgement that the primary has from this replica, and Owed is how long it has
 	// waited for the next. Both are 0 if it does not say.

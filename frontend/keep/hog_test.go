@@ -1,0 +1,14 @@
+package keep
+
+import "testing"
+
+func FuzzHog(f *testing.F) {
+	for _, text := range []string{"", "ab", "ab@12", "ab@12+", "ab@0+", "@@-1"} {
+		f.Add(text)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		if h := ParseHog(text); ParseHog(h.String()) != h {
+			t.Errorf("%+v becomes %q", h, h)
+		}
+	})
+}
