@@ -25,7 +25,7 @@ func (h *handler) Open(c *netloop.Conn) (reject []byte) {
 	s.engine.Lock()
 	defer s.engine.Unlock()
 	s.engine.Begin(clock.Read())
-	cl, reject := s.conns.Connect(c)
+	cl, reject := s.sessions.Connect(&s.conns, c)
 	if cl != nil {
 		s.certificates.LogIn(c, cl)
 		s.engine.Observers.Announce(observe.Announcement{Kind: observe.ClientOpened, Client: cl})

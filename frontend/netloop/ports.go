@@ -37,6 +37,27 @@ func (s *Server) givePort(host netip.Addr, port uint16) {
 	s.mu.ports.give(host, port)
 }
 
+// spareLinksMin and spareLinksMax bound a result of SpareLinks that is not 0. The former leaves room for links that
+// have just been replaced, and fits among the reserved file descriptors.
+const spareLinksMin, spareLinksMax = 8, 256
+
+// SpareLinks returns how many sockets beyond the limit on connections c's host may open to replace its links. It is 0
+// for a host without streams. Any goroutine may call it.
+func (c *Conn) SpareLinks() int {
+	peer, err := netip.ParseAddrPort(c.remote)
+	if err != nil {
+		return 0
+	}
+	s := c.loop.server
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	streams := len(s.mu.ports.used[peer.Addr()])
+	if streams == 0 {
+		return 0
+	}
+	return min(spareLinksMin+streams, spareLinksMax)
+}
+
 func (p *streamPorts) take(host netip.Addr) (port uint16, found bool) {
 	if p.used == nil {
 		p.used = map[netip.Addr]map[uint16]struct{}{}

@@ -152,6 +152,8 @@ type Client struct {
 	IsMonitor    bool
 	// DenyBlocking keeps blocking commands from waiting, as inside EXEC.
 	DenyBlocking bool
+	// IsGuest marks a connection beyond maxclients, which may only resume a front port's session or open its link.
+	IsGuest bool
 	// CloseASAP marks the client to be closed without sending its pending replies.
 	CloseASAP bool
 	// ClosedForMemory says that the replies in the socket have to go too; see Front.CloseForMemory.

@@ -47,22 +47,27 @@ func (k *Conns) AccountTo(f *session.Front) { k.front = f }
 func (k *Conns) Connect(c *netloop.Conn) (cl *session.Client, reject []byte) {
 	f := k.front
 	priority := f.HasPriority(c)
-	switch {
-	case !f.HasRoom(priority, c.Loop().EmptyLinks()):
-		if priority {
-			f.Stats.RejectedPriority++
-		}
-		reject = []byte("-" + string(session.ErrMaxClients) + "\r\n")
-	case f.Config.ProtectedMode && f.Users.Default.NoPass() && !session.IsLocal(c):
-		reject = []byte(protectedText)
-	default:
-		cl = &session.Client{Link: c, Priority: priority}
-		c.State = cl
-		f.Connect(cl)
-		return cl, nil
+	if f.HasRoom(priority, c.Loop().EmptyLinks()) {
+		return k.ConnectBeyondLimit(c)
+	}
+	if priority {
+		f.Stats.RejectedPriority++
 	}
 	f.Stats.RejectedConnections++
-	return nil, reject
+	return nil, []byte("-" + string(session.ErrMaxClients) + "\r\n")
+}
+
+// ConnectBeyondLimit is Connect without the check of maxclients.
+func (k *Conns) ConnectBeyondLimit(c *netloop.Conn) (cl *session.Client, reject []byte) {
+	f := k.front
+	if f.Config.ProtectedMode && f.Users.Default.NoPass() && !session.IsLocal(c) {
+		f.Stats.RejectedConnections++
+		return nil, []byte(protectedText)
+	}
+	cl = &session.Client{Link: c, Priority: f.HasPriority(c)}
+	c.State = cl
+	f.Connect(cl)
+	return cl, nil
 }
 
 // rejected counts a connection that was refused because of maxclients. It takes the lock.

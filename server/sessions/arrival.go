@@ -25,6 +25,8 @@ func (k *Keeper) Take(conns *shell.Conns, cmd *netloop.Command, cl *session.Clie
 	switch {
 	case kept != nil && kept.Phase == session.KeptLive:
 		return k.watch(cmd, cl)
+	case kept == nil && cl.IsGuest:
+		return k.takeGuest(cmd, cl)
 	case cmd.Err != nil:
 		return false
 	case kept == nil:

@@ -97,9 +97,12 @@ func (a *arrival) Continue() {
 	if !a.isParked || cl.CloseAfter || cl.CloseASAP || a.mustWait() {
 		return
 	}
+	a.displace()
 	switch r := a.recovery; {
 	case k.isReplica():
 		refuse(a.conn, cl, keep.ErrNotPrimary)
+	case !k.seat(cl, 0): // A link that its sessions have just left must not keep them out.
+		refuse(a.conn, cl, k.countRejection(cl))
 	case a.isNew:
 		for !k.engine.Front.Clients.Renumber(cl, idMin+rand.Uint64N(idEnd-idMin)) {
 			continue
@@ -116,6 +119,19 @@ func (a *arrival) Continue() {
 		refuse(a.conn, cl, keep.ErrUnproven)
 	}
 	a.isParked = false
+}
+
+// displace closes the old connection of a recovering session, and takes its place among maxclients. There is one if
+// this server has not crashed, and only the front port's connection to it has broken. Its remaining input must not run.
+func (a *arrival) displace() {
+	k := a.keeper
+	if a.recovery == nil || !k.Coverage.canCover() {
+		return
+	}
+	if v := k.Coverage.covers[a.recovery.key]; v != nil {
+		k.engine.Front.Kill(v.client)
+		k.guests.remove(a.client)
+	}
 }
 
 // mustWait reports whether the front port's first request must keep waiting, because the server cannot yet protect the

@@ -9,6 +9,7 @@ import (
 	"valkey/internal/clock"
 	"valkey/server/commands/replication"
 	"valkey/server/engine"
+	"valkey/server/engine/observe"
 	"valkey/server/engine/state"
 	"valkey/server/engine/waiting"
 )
@@ -48,6 +49,7 @@ type Keeper struct {
 	parkedView   parkedView
 	parkedLookMs clock.Instant
 
+	guests   guests
 	Coverage Coverage
 }
 
@@ -60,6 +62,8 @@ func (k *Keeper) Open(o Options) {
 	e := o.Engine
 	*k = Keeper{engine: e, process: rand.Uint64(), failingOver: e.States.New()}
 	k.Coverage.open(o)
+	k.guests.looks = map[*session.Client]int{}
+	e.Observers.Add(observe.Observer{When: state.Always, Disconnected: k.guests.remove})
 	engine.Register[replication.Sessions](e, k)
 	e.AddCheck(engine.Check{
 		Name: "kept session", Stage: engine.StageRouting, When: k.failingOver, Client: awaitHandOver,
@@ -91,7 +95,7 @@ func (k *Keeper) Step(nowMs clock.Instant) (nextMs clock.Instant) {
 	if subs := &k.engine.Front.PubSub; subs.Journal != nil && (nowMs >= k.journalEndMs || k.isReplica()) {
 		subs.Journal = nil
 	}
-	nextMs = k.Coverage.step(nowMs)
+	nextMs = waiting.Earlier(k.Coverage.step(nowMs), k.refuseSilentGuests(nowMs))
 	return waiting.Earlier(nextMs, k.wakeParked(nowMs))
 }
 

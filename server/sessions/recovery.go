@@ -33,11 +33,6 @@ func (c *Coverage) mayRecover() bool { return c.canCover() && c.barrier().Serves
 // find looks up which requests of r's session have run, and stores the result in r. It reports false if the answer must
 // wait until their writes are committed.
 func (c *Coverage) find(r *recovery) (isFinal bool) {
-	// The session's old connection is still open here, so this server did not crash: only the front port's connection to
-	// it broke. The old connection's remaining input must not run.
-	if v := c.covers[r.key]; v != nil {
-		c.Engine.Front.Kill(v.client)
-	}
 	c.Flush()
 	r.found, r.isProven = c.table.Find(r.key, r.question, c.Engine.History.Offset())
 	if !r.isProven {
