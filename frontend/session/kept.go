@@ -12,6 +12,8 @@ type Kept struct {
 	Phase KeptPhase
 	// Process is a random number that identifies this server process.
 	Process uint64
+	// Secret is known only to the session and its front port. It lets a new connection replace this one.
+	Secret string
 	// Start is the number of input bytes that the front port's handshake has consumed, which do not count as the session's
 	// input.
 	Start uint64
@@ -70,6 +72,7 @@ const (
 type Residue struct {
 	Process uint64    `json:"process"`
 	ID      uint64    `json:"id"`
+	Secret  string    `json:"secret,omitempty"`
 	Reply   ReplyMode `json:"reply,omitempty"`
 	Watched bool      `json:"watched,omitempty"`
 	Wrote   bool      `json:"wrote,omitempty"`
@@ -116,7 +119,7 @@ func (c *Client) settings() settings {
 		db: c.DB, proto: c.W.Proto, subscriptions: c.Subs.changes,
 		noEvict: c.NoEvict, noTouch: c.NoTouch, importSource: c.ImportSource, readOnly: c.ReadOnly, redirect: c.Redirect,
 		residue: Residue{
-			Process: k.Process, ID: c.ID, Reply: c.Reply, Watched: c.DirtyCAS || len(c.Watched) > 0,
+			Process: k.Process, ID: c.ID, Secret: k.Secret, Reply: c.Reply, Watched: c.DirtyCAS || len(c.Watched) > 0,
 			Wrote: c.WriteOffset > 0, Unsure: k.Unsure, Target: k.Target, Aborted: c.Multi != nil && c.Multi.Dirty,
 		},
 	}

@@ -106,6 +106,9 @@ func (k *Keeper) resume(a *arrival, residue []byte) error {
 	if err := k.admit(a, &r); err != nil {
 		return err
 	}
+	if !k.seat(cl, 0) { // A link that its sessions have just left must not keep them out.
+		return k.countRejection(cl)
+	}
 	// The id is still taken by the session's earlier connection, which is about to close.
 	if !e.Front.Clients.Renumber(cl, r.ID) {
 		return keep.ErrNotPrimary
@@ -128,8 +131,14 @@ func (k *Keeper) admit(a *arrival, r *session.Residue) error {
 	before, end := e.History.Second()
 	// This server took over at exactly the offset at which the session left.
 	seamless := r.History == before && r.Offset == end-1
+	// A session without receipts returns only if it was idle. Its old connection shows that nobody has closed it.
+	old := e.Front.Clients.ByID(r.ID)
+	isStillOpen := r.History == "" && hasSecret(old, r.Secret)
+	if isStillOpen {
+		a.displace(old)
+	}
 	switch {
-	case !isProven && r.History == "" && r.Process == k.process:
+	case !isProven && !isStillOpen && r.History == "" && r.Process == k.process:
 		return keep.ErrClosed
 	case a.recovery != nil:
 		return k.Coverage.check(a.recovery, a.client, r.ID)

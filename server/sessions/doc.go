@@ -14,4 +14,7 @@
 //   - A tenure is the part of the replication stream that one primary has produced.
 //   - In a recovery (recovery.go), the front port shows its ticket and last anchor to the new primary, and learns which
 //     of the later requests have run, with their replies.
+//   - A hog (hog.go) is a request that has kept a primary busy until it was replaced.
+//
+// A guest (guests.go) is a connection beyond maxclients that may turn out to be a returning session.
 package sessions

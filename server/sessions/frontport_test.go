@@ -113,7 +113,7 @@ func (k *kept) request(b []byte) string {
 func (n *node) connect() *kept {
 	k := &kept{t: n.t}
 	says(n.t, k.greet(n, keep.New, keep.Terms{}), keep.OK)
-	k.awaitFlags(keep.Covered)
+	k.awaitFlags(keep.Covered | keep.Idle)
 	return k
 }
 
@@ -122,7 +122,7 @@ func (k *kept) moveTo(n *node) (answer string) {
 	point, state := k.frames.Checkpoint, k.frames.State
 	again := slices.Concat(k.frames.Waiting, k.sent[point.Taken:])
 	var terms keep.Terms
-	if !point.Flags.Has(keep.Moved) {
+	if point.Flags.Has(keep.Covered) {
 		terms = keep.Terms{Sent: uint64(len(again)), Recovery: keep.RecoveryOf(&k.frames)}
 		state = slices.Concat(state, k.sent[point.Taken-point.Replay:point.Taken])
 	}
@@ -143,7 +143,7 @@ func (k *kept) moveTo(n *node) (answer string) {
 	}
 	k.replies = k.anchored()
 	k.frames, k.sent = keep.Decoder{}, again[outcome.Ran:]
-	k.awaitFlags(keep.Covered)
+	k.awaitFlags(keep.Covered | keep.Idle)
 	k.stream.write(k.sent)
 	return answer
 }

@@ -68,7 +68,7 @@ func share(conn *netloop.Conn, cl *session.Client, word []byte) bool {
 
 // begin starts the handshake of a session that is new, or is about to resume.
 func (k *Keeper) begin(conn *netloop.Conn, cl *session.Client, word string, terms keep.Terms) {
-	cl.Kept = &session.Kept{Process: k.process, Origin: conn.Origin()}
+	cl.Kept = &session.Kept{Process: k.process, Secret: newSecret(), Origin: conn.Origin()}
 	cl.Kept.WaitMs, cl.Kept.Doubtful = terms.WaitMs, terms.Sent
 	k.engine.Front.LogInDefault(cl) // The client must not inherit a login made by the front port's TLS certificate.
 	if unannounced := k.engine.States.Any(k.failingOver) && !k.used; unannounced || k.isReplica() {
@@ -97,11 +97,13 @@ func (a *arrival) Continue() {
 	if !a.isParked || cl.CloseAfter || cl.CloseASAP || a.mustWait() {
 		return
 	}
-	a.displace()
+	if c, r := &k.Coverage, a.recovery; r != nil && c.canCover() && c.covers[r.key] != nil {
+		a.displace(c.covers[r.key].client)
+	}
 	switch r := a.recovery; {
 	case k.isReplica():
 		refuse(a.conn, cl, keep.ErrNotPrimary)
-	case !k.seat(cl, 0): // A link that its sessions have just left must not keep them out.
+	case a.isNew && !k.seat(cl, a.conn.Loop().EmptyLinks()):
 		refuse(a.conn, cl, k.countRejection(cl))
 	case a.isNew:
 		for !k.engine.Front.Clients.Renumber(cl, idMin+rand.Uint64N(idEnd-idMin)) {
@@ -121,17 +123,11 @@ func (a *arrival) Continue() {
 	a.isParked = false
 }
 
-// displace closes the old connection of a recovering session, and takes its place among maxclients. There is one if
-// this server has not crashed, and only the front port's connection to it has broken. Its remaining input must not run.
-func (a *arrival) displace() {
-	k := a.keeper
-	if a.recovery == nil || !k.Coverage.canCover() {
-		return
-	}
-	if v := k.Coverage.covers[a.recovery.key]; v != nil {
-		k.engine.Front.Kill(v.client)
-		k.guests.remove(a.client)
-	}
+// displace closes an old connection of the arriving session, and takes its place among maxclients. There is one if this
+// server has not crashed, and only the front port's connection to it has broken. Its remaining input must not run.
+func (a *arrival) displace(old *session.Client) {
+	a.keeper.engine.Front.Kill(old)
+	a.keeper.guests.remove(a.client)
 }
 
 // mustWait reports whether the front port's first request must keep waiting, because the server cannot yet protect the

@@ -9,10 +9,10 @@ import (
 )
 
 // guests are the connections that have been let in beyond maxclients. If only a front port sees its link break, its
-// sessions return while their old connections still count here. Only the first request tells them from new clients. So
-// a guest runs no command: it becomes a link, takes the place of its old connection, or gets the usual error.
+// sessions return while their old connections still count here. Only the handshake tells them from new clients. So a
+// guest gets no further: it becomes a link, takes the place of its old connection, or gets the usual error.
 type guests struct {
-	// looks counts, for each guest, how often it was found to have sent nothing.
+	// looks counts, for each guest, how often the server was found waiting for it.
 	looks map[*session.Client]int
 	// sockets is how many of them have a file descriptor.
 	sockets int
@@ -24,6 +24,8 @@ const (
 	// before the guest's request has been read.
 	guestLookMs   = 100
 	guestLooksMax = 15
+	// resumingLooksMax replaces guestLooksMax for a session that is sending its state.
+	resumingLooksMax = 100
 	// guestsPerClient bounds all guests. It lets every session return at once, each on a new link.
 	guestsPerClient = 3
 )
@@ -109,15 +111,24 @@ func (k *Keeper) refuseSilentGuests(nowMs clock.Instant) (nextMs clock.Instant) 
 	}
 	g.lookMs = nowMs + guestLookMs
 	for cl := range g.looks {
-		if cl.Kept != nil || cl.CloseAfter {
-			continue
-		}
-		g.looks[cl]++
-		if g.looks[cl] >= guestLooksMax && !k.seat(cl, cl.Link.(*netloop.Conn).Loop().EmptyLinks()) {
+		if g.isOverdue(cl) && !k.seat(cl, cl.Link.(*netloop.Conn).Loop().EmptyLinks()) {
 			cl.W.Error(k.countRejection(cl).Error())
 			cl.CloseAfter = true
 			cl.Wake()
 		}
 	}
 	return g.lookMs
+}
+
+// isOverdue counts a look at a guest, unless that waits for the server, and reports whether it has had too many.
+func (g *guests) isOverdue(cl *session.Client) bool {
+	looksMax := guestLooksMax
+	if cl.Kept != nil {
+		if a, ok := cl.Kept.Arrival.(*arrival); ok && a.isParked {
+			return false
+		}
+		looksMax = resumingLooksMax
+	}
+	g.looks[cl]++
+	return g.looks[cl] >= looksMax && !cl.CloseAfter
 }

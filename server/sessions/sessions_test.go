@@ -175,13 +175,28 @@ func TestReconnectingSessionCountsOnce(t *testing.T) {
 	}
 }
 
+func TestIdleSessionReconnectsWithoutReceipts(t *testing.T) {
+	n := newNode(t)
+	n.Config.MinSyncReplicas = 0
+	k := n.serve().connect()
+	n.batch(func() { n.Config.Maxclients = 1 })
+	stale := *k
+	says(t, k.moveTo(n), keep.OK)
+	says(t, stale.moveTo(n), keep.ErrClosed) // It has the session's id, but not its present secret.
+	k.send("PING").gets("+PONG")
+}
+
 func TestFullServerRefusesEveryoneElse(t *testing.T) {
 	n := newNode(t).serve()
 	k, stranger := n.connect(), &kept{t: t}
 	n.batch(func() { n.Config.Maxclients = 1 })
 	says(t, ask(n.dial(), "INCR n\r\n"), session.ErrMaxClients)
 	says(t, stranger.greet(n, keep.New, keep.Terms{}), session.ErrMaxClients)
-	says(t, stranger.greet(n, keep.Resume, keep.Terms{Recovery: &keep.Recovery{Idle: true}}), session.ErrMaxClients)
+	other := newNode(t).serve()
+	moved := other.connect()
+	other.demote()
+	moved.awaitFlags(keep.Moved)
+	says(t, moved.moveTo(n), session.ErrMaxClients)
 	n.await("the strangers have left", func() bool { return n.Engine.Front.Clients.Len() == 1 })
 
 	silent := []net.Conn{n.dial(), n.dial(), n.dial()}

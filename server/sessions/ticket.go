@@ -5,15 +5,24 @@ import (
 	"crypto/cipher"
 	"crypto/rand"
 	"crypto/sha256"
+	"crypto/subtle"
 
 	"valkey/frontend/keep"
 	"valkey/frontend/resp"
+	"valkey/frontend/session"
 	"valkey/server/sessions/receipts"
 )
 
 func newTicket() (t keep.Ticket) {
 	rand.Read(t[:]) // rand.Read never fails.
 	return t
+}
+
+func newSecret() string { return rand.Text() }
+
+// hasSecret reports whether cl, which may be nil, is the kept session that was given secret.
+func hasSecret(cl *session.Client, secret string) bool {
+	return cl != nil && cl.Kept != nil && subtle.ConstantTimeCompare([]byte(cl.Kept.Secret), []byte(secret)) == 1
 }
 
 func keyOf(t keep.Ticket) receipts.Key {
