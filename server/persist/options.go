@@ -83,11 +83,19 @@ func (j *Jobs) historyAux() []snapshot.Aux {
 		{Name: auxID, Value: h.DataID()},
 		{Name: auxOffset, Value: strconv.FormatInt(h.Offset(), 10)},
 	}
-	if id, upTo := h.Second(); id != repl.NoID {
+	// A rewind stands for a full sync. The fields by which a replica finds that its primary has lost data would make one
+	// that cannot rewind refuse this snapshot.
+	hasRewound := j.isReplica() && h.Elected()
+	spans := h.Earlier()
+	switch id, upTo := h.Second(); {
+	case id == repl.NoID:
+	case hasRewound:
+		spans = append(slices.Clip(spans), repl.Span{ID: id, End: upTo - 1})
+	default:
 		aux = append(aux, snapshot.Aux{Name: snapshot.SecondID, Value: id},
 			snapshot.Aux{Name: snapshot.SecondOffset, Value: strconv.FormatInt(upTo, 10)})
 	}
-	if spans := h.Earlier(); len(spans) > 0 {
+	if len(spans) > 0 {
 		aux = append(aux, snapshot.Aux{Name: snapshot.Earlier, Value: repl.FormatSpans(spans)})
 	}
 	if from := aof.Source(h.Source()); from != (aof.Source{}) {
@@ -97,10 +105,10 @@ func (j *Jobs) historyAux() []snapshot.Aux {
 		aux = append(aux, snapshot.Aux{Name: snapshot.SyncSet, Value: text},
 			snapshot.Aux{Name: snapshot.SyncAncestry, Value: h.AncestryText()})
 	}
-	if j.unplaced > 0 {
+	if j.unplaced > 0 && !hasRewound {
 		aux = append(aux, snapshot.Aux{Name: snapshot.UnplacedStart, Value: strconv.FormatInt(j.unplaced, 10)})
 	}
-	if j.bornEmpty {
+	if j.bornEmpty && !hasRewound {
 		aux = append(aux, snapshot.Aux{Name: snapshot.EmptyStart, Value: "1"})
 	}
 	return aux

@@ -38,6 +38,9 @@ func (h *History) SetChanged(offset int64) { h.changed = offset }
 // so that a topology which is changed by hand synchronizes as Valkey's does.
 func (h *History) Elect() { h.fork.isElected = true }
 
+// Elected reports whether Elect was called for the current replication id.
+func (h *History) Elected() bool { return h.fork.isElected }
+
 // Leeway returns how far the history can be rewound. ok is false if the data may not match the stream.
 func (h *History) Leeway() (l Leeway, ok bool) {
 	l = Leeway{
