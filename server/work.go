@@ -11,15 +11,11 @@ import (
 
 // before begins a batch of an event loop. The caller holds the engine lock.
 func (s *Server) before() {
-	s.checkLease()
+	s.leaseCheckedNs = s.engine.Front.LastNs
+	s.strict.Begin()
 	if o := &s.engine.Observers; o.WantAnnouncements() {
 		o.Announce(observe.Announcement{Kind: observe.BatchBegins})
 	}
-}
-
-func (s *Server) checkLease() {
-	s.leaseCheckedNs = s.engine.Front.LastNs
-	s.strict.Begin()
 }
 
 // leaseCheckLasts is how long a batch runs on one check of the lease.
@@ -29,7 +25,8 @@ const leaseCheckLasts = 20 * time.Millisecond
 // in the rest of the batch would then cost it a full sync.
 func (s *Server) recheckLease() {
 	if s.engine.Front.LastNs-s.leaseCheckedNs >= int64(leaseCheckLasts) {
-		s.checkLease()
+		s.leaseCheckedNs = s.engine.Front.LastNs
+		s.strict.Recheck()
 	}
 }
 

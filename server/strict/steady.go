@@ -13,3 +13,13 @@ func (m *Mode) Steady() bool {
 	}
 	return m.verdict == core.Serve && m.barrier.Serving() && m.rules.LeaseLeft(sinceBoot()) > 0
 }
+
+// Recheck checks the lease in the middle of a batch. Unlike [Mode.Begin] it counts no time against the replicas, which
+// have not been sent the batch's effects yet.
+func (m *Mode) Recheck() {
+	if m.on {
+		m.now = sinceBoot()
+		m.beats.exchange(m.rules, m.now)
+		m.judge()
+	}
+}
