@@ -31,6 +31,7 @@ var stateUsers = map[string][]string{
 		"engine/effects/log.go",     // drops messages while the state is set
 	},
 	"Restoring": {"persist/upload.go", "persist/uploadstaged.go"}, // These set the state.
+	"Unleased":  {"strict/barrier/barrier.go"},                    // This sets the state.
 	"Congested": {"strict/barrier/throttle.go"},                   // This sets the state.
 	"Paused": {
 		// These store the client pauses, and the commands that wait for a pause to end.
