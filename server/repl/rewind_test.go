@@ -53,11 +53,12 @@ func rewinds(t *testing.T, replica, primary *History, accepted syncset.Number) b
 }
 
 func restartAsPrimary(h *History) {
-	old := *h
-	*h = *New(NewID(), old.limit)
-	h.Restore(old.id, old.offset, old.db, false)
-	h.RestoreRecord(old.RecordText(), old.AncestryText())
-	h.SetSource(old.source)
+	end, db := Span{h.id, h.offset}, h.db
+	last, source := h.record, h.source
+	*h = *New(NewID(), h.limit)
+	h.Restore(end.ID, end.End, db, false)
+	h.RestoreRecord(last.text, last.ancestryText)
+	h.SetSource(source)
 }
 
 func backlogFrom(h *History, offset int64) (all []byte) {
