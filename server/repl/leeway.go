@@ -21,18 +21,20 @@ type Leeway struct {
 	Lineage uint64
 }
 
-// String returns the capability for REPLCONF.
+// String returns the capability for REPLCONF, which is one word.
 func (l Leeway) String() string {
-	return fmt.Sprintf("%s%d %s %d %s", LeewayCapability, l.From, l.Set, l.Lineage, FormatSpans(l.Spans))
+	words := fmt.Sprintf("%s%d %s %d %s", LeewayCapability, l.From, l.Set, l.Lineage, FormatSpans(l.Spans))
+	return strings.ReplaceAll(words, " ", ",")
 }
 
 // ParseLeeway reads what [Leeway.String] writes.
 func ParseLeeway(text string) (l Leeway, ok bool) {
 	var set string
+	words := strings.ReplaceAll(text, ",", " ")
 	// The comparison below catches every error.
-	_, _ = fmt.Sscanf(text, LeewayCapability+"%d %s %d", &l.From, &set, &l.Lineage)
+	_, _ = fmt.Sscanf(words, LeewayCapability+"%d %s %d", &l.From, &set, &l.Lineage)
 	l.Set, _ = syncset.ParseNumber(set)
-	l.Spans = ParseSpans(text)
+	l.Spans = ParseSpans(words)
 	return l, l.String() == text
 }
 

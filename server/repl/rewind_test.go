@@ -149,7 +149,7 @@ func TestAsynchronousRewind(t *testing.T) {
 
 // FuzzRewind checks that no text makes a primary read outside its backlog, or a replica drop a write.
 func FuzzRewind(f *testing.F) {
-	f.Add("rewind=0 0.0.0 0 ID@50000 ID@7")
+	f.Add("rewind=0,0.0.0,0,ID@50000,ID@7")
 	f.Add("ID 41020 3")
 	f.Add("ID 5 3 " + underASet().RecordText())
 	f.Fuzz(func(t *testing.T, text string) {
