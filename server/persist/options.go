@@ -85,7 +85,7 @@ func (j *Jobs) historyAux() []snapshot.Aux {
 	}
 	// A rewind stands for a full sync. The fields by which a replica finds that its primary has lost data would make one
 	// that cannot rewind refuse this snapshot.
-	hasRewound := j.isReplica() && h.Elected()
+	hasRewound := h.Elected() && j.isReplica()
 	spans := h.Earlier()
 	switch id, upTo := h.Second(); {
 	case id == repl.NoID:
