@@ -53,13 +53,12 @@ func (c *certificates) renew(o *Options) {
 	serving, servingErr := o.SessionTLS.ToClients()
 	dialing, dialingErr := o.SessionTLS.ToServers()
 	c.serving.Store(serving)
-	// Multiplexed server connections are keyed by the configuration's pointer, so store new configurations only after a
-	// change.
+	// A loop retires its links when the pointer in certified changes. So that is stored last, and only after a change.
 	if dialing != c.certified.Load() {
 		anonymous := dialing.Clone()
 		anonymous.Certificates, anonymous.GetClientCertificate = nil, nil
-		c.certified.Store(dialing)
 		c.anonymous.Store(anonymous)
+		c.certified.Store(dialing)
 	}
 	c.trouble = reportTLS(o.Log, c.trouble, errors.Join(servingErr, dialingErr))
 }

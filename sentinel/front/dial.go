@@ -5,20 +5,14 @@ import (
 	"net/netip"
 	"syscall"
 	"time"
+
+	"valkey/sentinel/front/core"
 )
 
-// entry describes how a client connected to the front port. It determines how the front port connects to the server
-// (source address, certificate), so only clients with equal entries may share a link.
-type entry struct {
-	local netip.AddrPort
-	// isRemote is set if the client's address is not a loopback address.
-	isRemote bool
-	// certified is set if the client presented a valid TLS certificate.
-	certified bool
-}
-
-func entryOf(client net.Conn) entry {
-	return entry{local: addressOf(client.LocalAddr()), isRemote: !addressOf(client.RemoteAddr()).Addr().IsLoopback()}
+func entryOf(client net.Conn) core.Entry {
+	return core.Entry{
+		Local: addressOf(client.LocalAddr()), IsRemote: !addressOf(client.RemoteAddr()).Addr().IsLoopback(),
+	}
 }
 
 func addressOf(a net.Addr) netip.AddrPort {
@@ -31,9 +25,9 @@ func addressOf(a net.Addr) netip.AddrPort {
 // A server trusts connections from a loopback address: in protected mode, and for the commands that are enabled as
 // "local". A remote client must not gain that trust. So if the primary is on loopback, dial uses the address that the
 // client connected to as the source address.
-func dial(r *route, from entry, limit time.Duration) (net.Conn, error) {
+func dial(r *route, from core.Entry, limit time.Duration) (net.Conn, error) {
 	d := net.Dialer{Timeout: limit, Control: func(_, resolved string, _ syscall.RawConn) error {
-		if resolved == from.local.String() {
+		if resolved == from.Local.String() {
 			return errLoop
 		}
 		return nil
@@ -42,11 +36,11 @@ func dial(r *route, from entry, limit time.Duration) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !from.isRemote || !addressOf(server.LocalAddr()).Addr().IsLoopback() {
+	if !from.IsRemote || !addressOf(server.LocalAddr()).Addr().IsLoopback() {
 		return server, nil
 	}
 	_ = server.Close() // Nothing was sent.
-	source, to := from.local.Addr(), addressOf(server.RemoteAddr())
+	source, to := from.Local.Addr(), addressOf(server.RemoteAddr())
 	if source.Is4() != to.Addr().Is4() || source.IsLoopback() {
 		return nil, errLocal
 	}

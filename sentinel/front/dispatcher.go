@@ -10,6 +10,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"valkey/sentinel/front/core"
 )
 
 // dispatcher turns new clients into kept sessions and distributes them over its event loops. It exists only with
@@ -59,6 +61,13 @@ func (d *dispatcher) wake() {
 	}
 }
 
+// drain is called once, when a drain over the given period begins.
+func (d *dispatcher) drain(over time.Duration) {
+	for _, l := range d.loops {
+		l.post(d.ctx, func() { l.pool.Drain(over, drainGrace, rand.New(rand.NewPCG(rand.Uint64(), 0))) })
+	}
+}
+
 // close ends all sessions. It must be called only after the front port's goroutines have returned.
 func (d *dispatcher) close() {
 	for _, l := range d.loops {
@@ -76,37 +85,42 @@ type support struct {
 // admit starts a session for a client, or turns the client away. If the primary does not support kept sessions, it
 // returns false and leaves the connection untouched.
 func (d *dispatcher) admit(client net.Conn) (taken bool) {
-	s := &session{address: addressOf(client.RemoteAddr()), entry: entryOf(client)}
+	address, from := addressOf(client.RemoteAddr()), entryOf(client)
 	began := time.Now()
-	err := d.port.reach(d.ctx, client, func(r *route, limit time.Duration) error { return d.probe(r, s.entry, limit) })
-	if errors.Is(err, errNoSessions) {
+	err := d.port.reach(d.ctx, client, func(r *route, limit time.Duration) error { return d.probe(r, from, limit) })
+	if errors.Is(err, core.ErrNoSessions) {
 		return false
 	}
 	waited := time.Since(began)
-	client, failure := d.secure(client, &s.entry)
+	client, failure := d.secure(client, &from)
+	var w *wire
 	if err = cmp.Or(failure, err); err == nil {
-		s.client, err = newWire(client)
+		w, err = newWire(client)
 	}
 	if err != nil {
 		d.port.stats.clients.Add(-1)
 		d.port.turnAway(client, err)
 		return true
 	}
-	s.loop = d.loops[d.turn.Add(1)%uint64(len(d.loops))]
-	if !s.loop.post(d.ctx, func() { s.begin(waited) }) {
+	l := d.loops[d.turn.Add(1)%uint64(len(d.loops))]
+	begin := func() {
+		l.add(w, nil)
+		w.owner = l.pool.Admit(clientWire{w}, address, from, waited)
+	}
+	if !l.post(d.ctx, begin) {
 		d.port.stats.clients.Add(-1)
-		s.client.drop()
+		w.Close()
 	}
 	return true
 }
 
-// probe returns errNoSessions if the primary does not support kept sessions, which survive a failover. That must be
+// probe returns core.ErrNoSessions if the primary does not support kept sessions, which survive a failover. That must be
 // known before the client's TLS handshake, because the port passes TLS through to such a server undecrypted.
-func (d *dispatcher) probe(r *route, from entry, limit time.Duration) error {
+func (d *dispatcher) probe(r *route, from core.Entry, limit time.Duration) error {
 	known := r.support.Load()
 	if known == nil || !known.keeps && time.Since(known.askedAt) > probeEvery {
 		err := d.askForSessions(r, from, limit)
-		if err != nil && !errors.Is(err, errNoSessions) {
+		if err != nil && !errors.Is(err, core.ErrNoSessions) {
 			return err
 		}
 		known = &support{keeps: err == nil, askedAt: time.Now()}
@@ -119,12 +133,12 @@ func (d *dispatcher) probe(r *route, from entry, limit time.Duration) error {
 		d.port.options.Log.Warn().Str("primary", r.primary).
 			Msg("The primary keeps no sessions, as it is Valkey or an earlier release; a failover closes its connections")
 	})
-	return errNoSessions
+	return core.ErrNoSessions
 }
 
 // secure terminates the client's TLS, if TLS is configured, and records in e whether the client presented a valid
 // certificate. Even on failure it returns a connection, on which the error can be sent to the client.
-func (d *dispatcher) secure(client net.Conn, e *entry) (net.Conn, error) {
+func (d *dispatcher) secure(client net.Conn, e *core.Entry) (net.Conn, error) {
 	config := d.certificates.toClient()
 	if config == nil {
 		return client, nil
@@ -135,6 +149,6 @@ func (d *dispatcher) secure(client net.Conn, e *entry) (net.Conn, error) {
 	if err := conn.HandshakeContext(ctx); err != nil {
 		return client, err
 	}
-	e.certified = len(conn.ConnectionState().VerifiedChains) > 0
+	e.Certified = len(conn.ConnectionState().VerifiedChains) > 0
 	return conn, nil
 }

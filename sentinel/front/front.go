@@ -16,6 +16,7 @@ import (
 
 	"valkey/frontend/resp"
 	"valkey/frontend/web"
+	"valkey/sentinel/front/core"
 )
 
 // Address is where a sentinel listens.
@@ -171,9 +172,9 @@ func (f *port) accept(ctx context.Context, l net.Listener) {
 			<-time.After(acceptPause)
 		case f.stats.clients.Add(1) > int64(f.options.MaxClients):
 			f.stats.clients.Add(-1)
-			f.running.Go(func() { f.turnAway(client, errMaxClients) }) // The goroutine ends within lingerMax.
+			f.running.Go(func() { f.turnAway(client, errMaxClients) }) // The goroutine ends within core.LingerMax.
 		default:
-			f.running.Go(func() { f.admit(ctx, client) }) // The goroutine ends within Options.Wait plus lingerMax.
+			f.running.Go(func() { f.admit(ctx, client) }) // The goroutine ends within Options.Wait plus core.LingerMax.
 		}
 	}
 }
@@ -205,15 +206,15 @@ func (f *port) admit(ctx context.Context, client net.Conn) {
 // refused, since it may have timed out and be sending its requests again.
 func (f *port) reach(ctx context.Context, client net.Conn, connect func(r *route, limit time.Duration) error) error {
 	patience := time.NewTimer(f.options.Wait)
-	pause := dialPause
+	pause := core.DialPause
 	began := time.Now()
 	defer patience.Stop()
 	for {
 		r := f.follower.route.Load()
 		why := r.why
 		if r.primary != "" {
-			err := connect(r, min(dialMax, max(dialPause, f.options.Wait-time.Since(began))))
-			if isFinal(err) {
+			err := connect(r, min(dialMax, max(core.DialPause, f.options.Wait-time.Since(began))))
+			if core.IsFinal(err) {
 				return err
 			}
 			why = err.Error()
@@ -227,10 +228,10 @@ func (f *port) reach(ctx context.Context, client net.Conn, connect func(r *route
 		case <-time.After(pause):
 			pause = min(2*pause, askPeriod)
 		case <-patience.C:
-			return errNoPrimary(f.options.Name, f.options.Wait, why)
+			return core.ErrNoPrimary(f.options.Name, f.options.Wait, why)
 		}
 		if hasLeft(client) {
-			return errNoPrimary(f.options.Name, time.Since(began).Round(time.Millisecond), why)
+			return core.ErrNoPrimary(f.options.Name, time.Since(began).Round(time.Millisecond), why)
 		}
 	}
 }
@@ -239,7 +240,7 @@ func (f *port) reach(ctx context.Context, client net.Conn, connect func(r *route
 // is reset, which may destroy the reply. So the input is discarded for a moment first.
 func (f *port) turnAway(client net.Conn, why error) {
 	defer client.Close()
-	_ = client.SetDeadline(time.Now().Add(lingerMax)) // This fails only if the client has gone.
+	_ = client.SetDeadline(time.Now().Add(core.LingerMax)) // This fails only if the client has gone.
 	_, err := client.Write(f.refusal(client.RemoteAddr().String(), why))
 	defer f.lingering.Add(-1)
 	if f.lingering.Add(1) <= lingeringMax && err == nil && client.(halfCloser).CloseWrite() == nil {

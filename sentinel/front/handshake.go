@@ -14,28 +14,15 @@ import (
 
 	"valkey/frontend/keep"
 	"valkey/frontend/resp"
+	"valkey/sentinel/front/core"
 )
 
 // This file has the code that blocks on a server, which therefore runs on goroutines outside the event loops.
 
-// connect runs dial on a new goroutine, and then calls done with the result on loop l. A dial is cancelled when its
-// route (the choice of primary to forward to) ends.
-func (d *dispatcher) connect(l *loop, dial func() (*wire, error), done func(*wire, error)) {
-	if d.ctx.Err() != nil { // The loop is closing its sessions.
-		return
-	}
-	d.port.running.Go(func() {
-		w, err := dial()
-		if !l.post(d.ctx, func() { done(w, err) }) && err == nil {
-			w.drop()
-		}
-	})
-}
-
 // dialWire connects to the primary of r, and calls greet on the connection unless greet is nil. limit is the timeout of
 // the TCP dial alone.
 func (d *dispatcher) dialWire(
-	r *route, from entry, config *tls.Config, limit time.Duration, greet func(io.ReadWriter) error,
+	r *route, from core.Entry, limit time.Duration, greet func(io.ReadWriter) error,
 ) (*wire, error) {
 	plain, err := dial(r, from, limit)
 	if err != nil {
@@ -43,7 +30,7 @@ func (d *dispatcher) dialWire(
 	}
 	defer plain.Close()
 	spare := context.AfterFunc(r.ctx, func() { _ = plain.Close() }) // Closing interrupts a blocked read or write.
-	conn, err := d.introduce(plain, config, greet)
+	conn, err := d.introduce(plain, d.certificates.toServer(from.Certified), greet)
 	switch {
 	case !spare():
 		return nil, r.ctx.Err()
@@ -66,10 +53,10 @@ func (d *dispatcher) introduce(conn net.Conn, config *tls.Config, greet func(io.
 }
 
 // dialLink opens a link: one connection that carries many clients. If the server does not support links, dialLink
-// records that in r and returns errNoLinks.
-func (d *dispatcher) dialLink(r *route, key linkKey, limit time.Duration) (*wire, error) {
-	return d.dialWire(r, key.entry, key.config, limit, func(server io.ReadWriter) error {
-		answer, err := request(server, resp.AppendCommand(nil, keep.Command, keep.Version, keep.Link, fmt.Sprint(key.number)))
+// records that in r and returns core.ErrNoLinks.
+func (d *dispatcher) dialLink(r *route, from core.Entry, number uint32, limit time.Duration) (*wire, error) {
+	return d.dialWire(r, from, limit, func(server io.ReadWriter) error {
+		answer, err := request(server, resp.AppendCommand(nil, keep.Command, keep.Version, keep.Link, fmt.Sprint(number)))
 		if err != nil {
 			return err
 		}
@@ -78,9 +65,9 @@ func (d *dispatcher) dialLink(r *route, key linkKey, limit time.Duration) (*wire
 			d.serverLoops.Store(int32(min(max(loops, 1), linksMax)))
 			return nil
 		}
-		if err = refusalOf(answer); errors.Is(err, errNoSessions) {
+		if err = core.RefusalOf(answer); errors.Is(err, core.ErrNoSessions) {
 			r.refusedLinkAt.Store(new(time.Now()))
-			return errNoLinks
+			return core.ErrNoLinks
 		}
 		return err
 	})
@@ -94,21 +81,21 @@ func (r *route) takesLinks() bool {
 }
 
 // askForSessions uses a throwaway connection to find out whether the primary of r supports kept sessions (client
-// connections that survive a failover). It returns nil if so, and errNoSessions if not.
-func (d *dispatcher) askForSessions(r *route, from entry, limit time.Duration) error {
-	config := d.certificates.toServer(true)
-	w, err := d.dialLink(r, linkKey{entry: from, config: config}, limit)
-	if errors.Is(err, errNoLinks) {
-		w, err = d.dialWire(r, from, config, limit, func(server io.ReadWriter) error {
+// connections that survive a failover). It returns nil if so, and core.ErrNoSessions if not.
+func (d *dispatcher) askForSessions(r *route, from core.Entry, limit time.Duration) error {
+	from.Certified = true
+	w, err := d.dialLink(r, from, 0, limit)
+	if errors.Is(err, core.ErrNoLinks) {
+		w, err = d.dialWire(r, from, limit, func(server io.ReadWriter) error {
 			answer, err := request(server, resp.AppendCommand(nil, keep.Command, keep.Version, keep.New))
 			if err != nil || answer == keep.OK {
 				return err
 			}
-			return refusalOf(answer)
+			return core.RefusalOf(answer)
 		})
 	}
 	if err == nil {
-		w.drop()
+		w.Close()
 	}
 	return err
 }
@@ -116,27 +103,9 @@ func (d *dispatcher) askForSessions(r *route, from entry, limit time.Duration) e
 // request sends b and returns the first line of the answer. It may read and discard bytes after that line.
 func request(server io.ReadWriter, b []byte) (answer string, err error) {
 	_, _ = server.Write(b) // Even if this fails, the server may have sent an error before it hung up.
-	line, err := bufio.NewReaderSize(server, refusalBytesMax).ReadSlice('\n')
+	line, err := bufio.NewReaderSize(server, core.RefusalBytesMax).ReadSlice('\n')
 	if len(line) >= len(keep.OK) { // A truncated error reply is good enough.
 		return string(line), nil
 	}
 	return string(line), err
-}
-
-// refusalOf converts a server's answer other than OK into an error.
-func refusalOf(answer string) error {
-	text, isError := strings.CutPrefix(strings.TrimSpace(answer), "-")
-	switch {
-	case !isError:
-		return fmt.Errorf("the server answers %.32q, so it may need TLS", text)
-	case knowsNoSessions(text):
-		return errNoSessions
-	}
-	return errOfServer(text)
-}
-
-// isFinal reports whether there is no point in retrying: err is nil, or a refusal other than keep.ErrNotPrimary.
-func isFinal(err error) bool {
-	refusal, refused := errors.AsType[resp.Error](err)
-	return err == nil || refused && refusal != keep.ErrNotPrimary
 }

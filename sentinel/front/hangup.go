@@ -4,6 +4,8 @@ import (
 	"net"
 
 	"golang.org/x/sys/unix"
+
+	"valkey/sentinel/front/core"
 )
 
 // This file finds out whether a client that waits for a primary is still there, without reading its requests.
@@ -20,7 +22,7 @@ func hasHungUp(fd int32) bool {
 // A failure only leaves the window as it was.
 func widenWindow(fd int32) {
 	// A high low-water mark grows the buffer for good. SO_RCVBUF has a far lower cap, and would end autotuning.
-	_ = unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_RCVLOWAT, detachedAheadMax)
+	_ = unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_RCVLOWAT, core.DetachedAheadMax)
 	_ = unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_RCVLOWAT, 1)
 	_, _, _ = unix.Recvfrom(int(fd), make([]byte, 1), unix.MSG_PEEK|unix.MSG_DONTWAIT) // This announces the new window.
 }

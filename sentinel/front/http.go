@@ -5,20 +5,17 @@ import (
 	"sync/atomic"
 
 	"valkey/frontend/web"
+	"valkey/sentinel/front/core"
 )
 
 // stats holds the front port's gauges and counters, which /metrics reports.
 type stats struct {
 	// clients counts the clients that are being forwarded or are waiting for a primary.
 	clients atomic.Int64
-	// sessions counts the clients that are kept sessions, whose connections survive a failover.
-	sessions atomic.Int64
-	// detached counts the kept sessions (client connections that survive a failover) that currently have no server.
-	detached atomic.Int64
-	// links counts the open connections to servers that each carry many clients.
-	links atomic.Int64
+	// pools has the sums over all pools of kept sessions.
+	pools [core.MetricCount]atomic.Int64
 
-	refused, moved, recovered, closed, switches atomic.Int64
+	refused, switches atomic.Int64
 }
 
 // addRoutes registers the front port's HTTP endpoints with w.
@@ -44,19 +41,20 @@ func (f *port) metrics(web.Request) web.Reply {
 	var m web.Metrics
 	s, primary := f.stats, f.follower.route.Load().primary
 	value := func(n *atomic.Int64) float64 { return float64(n.Load()) }
+	sum := func(of core.Metric) float64 { return value(&s.pools[of]) }
 	m.Gauge("up", "Always 1: the process has answered.", 1)
 	m.Flag("front_primary_known", "Whether a sentinel has named the primary.", primary != "",
 		"master_name", f.options.Name, "master_address", primary)
 	m.Gauge("front_clients", "Clients that wait or are forwarded.", value(&s.clients))
 	m.Gauge("front_max_clients", "The limit on clients.", float64(f.options.MaxClients))
-	m.Gauge("front_sessions", "Clients whose sessions are kept.", value(&s.sessions))
-	m.Gauge("front_detached_sessions", "Kept sessions that wait for a primary.", value(&s.detached))
-	m.Gauge("front_links", "Connections to servers that kept sessions share.", value(&s.links))
+	m.Gauge("front_sessions", "Clients whose sessions are kept.", sum(core.Sessions))
+	m.Gauge("front_detached_sessions", "Kept sessions that wait for a primary.", sum(core.Detached))
+	m.Gauge("front_links", "Connections to servers that kept sessions share.", sum(core.Links))
 	m.Counter("front_primary_changes_total", "Changes of the primary's address.", value(&s.switches))
 	m.Counter("front_refused_clients_total", "New clients that were turned away.", value(&s.refused))
-	m.Counter("front_moved_sessions_total", "Times that a session has resumed on another process.", value(&s.moved))
+	m.Counter("front_moved_sessions_total", "Times that a session has resumed on another process.", sum(core.Moved))
 	m.Counter("front_recovered_sessions_total", "Times that a busy session has outlasted a crash.",
-		value(&s.recovered))
-	m.Counter("front_closed_sessions_total", "Sessions that have ended with their server's connection.", value(&s.closed))
+		sum(core.Recovered))
+	m.Counter("front_closed_sessions_total", "Sessions that have ended with their server's connection.", sum(core.Closed))
 	return m.Reply()
 }

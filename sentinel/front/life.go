@@ -5,6 +5,8 @@ import (
 	"net"
 	"sync"
 	"time"
+
+	"valkey/sentinel/front/core"
 )
 
 // Order makes a front port stop accepting clients. Serve returns when the last one has left.
@@ -32,7 +34,7 @@ func (f *port) awaitPrimary(ctx context.Context) bool {
 		select {
 		case <-ctx.Done():
 			return false
-		case <-time.After(dialPause):
+		case <-time.After(core.DialPause):
 		}
 	}
 	return true
@@ -57,7 +59,7 @@ func (f *port) live(ctx context.Context, listeners []net.Listener) {
 	if w := f.options.HTTP; w != nil && order == Retire {
 		// HTTP requests that were already accepted are still answered. Later ones go to the new process.
 		w.StopAccepting()
-		time.AfterFunc(lingerMax, stopHTTP)
+		time.AfterFunc(core.LingerMax, stopHTTP)
 		defer func() { <-httpCtx.Done() }()
 	}
 	f.serveOut(ctx, order)

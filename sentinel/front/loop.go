@@ -2,7 +2,8 @@ package front
 
 import (
 	"context"
-	"iter"
+	"crypto/tls"
+	"errors"
 	"slices"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 
 	"valkey/internal/bytequeue"
 	"valkey/internal/sockets"
+	"valkey/sentinel/front/core"
 )
 
 // loop is an event loop that owns a share of the kept sessions, and the links that carry them. Each turn (iteration)
@@ -20,36 +22,21 @@ type loop struct {
 	index      int
 	jobs       chan func()
 
-	route   *route
+	pool  *core.Pool
+	route *route
+	// config is the TLS configuration with which the pool's open links were made, or nil.
+	config *tls.Config
+	// started is the origin of the pool's times.
 	started time.Time
-	// now is the start of the current loop iteration, as the time since l.started. All times in the loop and its sessions
-	// use this origin.
-	now time.Duration
 
 	// wires holds the loop's sockets, indexed by file descriptor.
 	wires []*wire
 	// rereads lists the sockets that may have input that epoll will not report, such as bytes buffered by TLS.
 	rereads []*wire
-	links   links
-	mover   mover
 
-	// timed lists the sessions that have a pending deadline; see session.tick.
-	timed   []*session
-	sweepAt time.Duration
-	// drain is nil until a drain begins.
-	drain *drainPlan
-
-	// surplus is the total, over all sessions, of the reply bytes that each buffers beyond its own allowance
-	// (heldAnywayMax); see session.account.
-	surplus int
-	// readAhead is like surplus, for unsent requests. It has a limit of its own, so that waiting sessions never cost
-	// the others their cover against a crash.
-	readAhead int
-	blocks    bytequeue.Pool
+	blocks bytequeue.Pool
 	// input is the read buffer that all of the loop's wires share.
 	input []byte
-	// outgoing is the scratch buffer in which an ownLink collects requests for a write.
-	outgoing []byte
 	// records is the scratch buffer for encrypted TLS output.
 	records []byte
 }
@@ -60,10 +47,11 @@ func newLoop(d *dispatcher, index int) (*loop, error) {
 		return nil, err
 	}
 	l := &loop{
-		poller: p, dispatcher: d, index: index, jobs: make(chan func(), handedMax), input: make([]byte, readMax),
-		route: d.port.follower.route.Load(), started: time.Now(),
+		poller: p, dispatcher: d, index: index, jobs: make(chan func(), handedMax), input: make([]byte, core.ReadMax),
+		started: time.Now(),
 	}
-	l.links, l.mover = links{loop: l, open: map[linkKey]*sharedLink{}}, mover{loop: l}
+	l.pool = core.NewPool(&poolShell{loop: l}, d.port.options.Name)
+	l.followRoute()
 	return l, nil
 }
 
@@ -84,7 +72,7 @@ func (l *loop) run(ctx context.Context) {
 	var events [eventsMax]unix.EpollEvent
 	for {
 		ready := events[:waiter.Wait(l.epoll, events[:], l.patience())]
-		l.now = time.Since(l.started)
+		l.pool.Now = time.Since(l.started)
 		l.followRoute() // Check for a new primary first, so that nothing more is sent to the old one.
 		l.serveRereads()
 		hasRung := l.dispatchAll(ready)
@@ -102,21 +90,16 @@ func (l *loop) run(ctx context.Context) {
 		if hasRung {
 			l.runJobs()
 		}
-		l.sweep()
-		l.mover.advance()
-		l.links.flush()
+		l.pool.EndTurn()
 	}
 }
 
 // patience returns the timeout for the loop's next epoll wait.
 func (l *loop) patience() time.Duration {
-	switch {
-	case len(l.rereads) > 0:
+	if len(l.rereads) > 0 {
 		return 0
-	case len(l.timed) > 0:
-		return max(0, l.sweepAt-l.now)
 	}
-	return time.Hour
+	return l.pool.Patience()
 }
 
 // dispatchAll serves the wires that have events in ready, and reports whether the loop was woken through poller.bell.
@@ -131,12 +114,12 @@ func (l *loop) dispatchAll(ready []unix.EpollEvent) (hasRung bool) {
 
 func (l *loop) dispatch(w *wire, events uint32) {
 	if events&unix.EPOLLERR != 0 {
-		w.fail()
+		w.Fail()
 	}
 	if events&^unix.EPOLLIN != 0 {
 		w.flush()
 	}
-	w.owner.serve(events&^unix.EPOLLOUT != 0)
+	w.owner.Serve(events&^unix.EPOLLOUT != 0)
 }
 
 func (l *loop) runJobs() {
@@ -146,7 +129,7 @@ func (l *loop) runJobs() {
 }
 
 // add registers w with the loop, which passes its events to owner.
-func (l *loop) add(w *wire, owner wireOwner) {
+func (l *loop) add(w *wire, owner core.Owner) {
 	if missing := int(w.fd) + 1 - len(l.wires); missing > 0 {
 		l.wires = append(l.wires, make([]*wire, missing)...)
 	}
@@ -167,73 +150,39 @@ func (l *loop) serveRereads() {
 		w := l.rereads[i]
 		w.again = false
 		if !w.dropped {
-			w.owner.serve(true)
+			w.owner.Serve(true)
 		}
 	}
 	l.rereads = slices.Delete(l.rereads, 0, n)
 }
 
-// sessions yields every session of the loop whose client socket is still open.
-func (l *loop) sessions() iter.Seq[*session] {
-	return func(yield func(*session) bool) {
-		for _, w := range l.wires {
-			if w == nil {
-				continue
-			}
-			if s, ok := w.owner.(*session); ok && !yield(s) {
-				return
-			}
-		}
-	}
-}
-
-// followRoute switches the loop and its sessions to the follower's current route, if that has changed.
+// followRoute tells the pool of changes to the route, the timeouts and the certificates.
 func (l *loop) followRoute() {
-	next := l.dispatcher.port.follower.route.Load()
+	port := l.dispatcher.port
+	l.pool.Timeouts = core.Timeouts{Wait: port.options.Wait, CoveredWait: port.coveredWait(), Retry: askPeriod}
+	if config := l.dispatcher.certificates.toServer(true); config != l.config {
+		l.config = config
+		l.pool.RetireLinks()
+	}
+	next := port.follower.route.Load()
 	if next == l.route {
 		return
 	}
 	l.route = next
-	l.links.retireAll()
-	l.mover.trouble = nil
-	for s := range l.sessions() {
-		s.reroute()
+	var noPrimary error
+	if next.primary == "" {
+		noPrimary = errors.New(next.why)
 	}
-}
-
-// keepTime makes the loop call s.tick every sweepEvery, until tick reports that no deadline is pending.
-func (l *loop) keepTime(s *session) {
-	if !s.isTimed {
-		s.isTimed = true
-		l.timed = append(l.timed, s)
-	}
-}
-
-func (l *loop) sweep() {
-	if len(l.timed) == 0 || l.now < l.sweepAt {
-		return
-	}
-	l.sweepAt = l.now + sweepEvery
-	n := len(l.timed)
-	for i := range n {
-		s := l.timed[i]
-		s.isTimed = false
-		if s.tick() {
-			l.keepTime(s)
-		}
-	}
-	l.timed = slices.Delete(l.timed, 0, n)
+	l.pool.Reroute(noPrimary)
 }
 
 // close closes the loop's sessions and sockets. It must be called only after run and all callers of post have returned.
 func (l *loop) close() {
 	l.runJobs()
-	for s := range l.sessions() {
-		s.close()
-	}
+	l.pool.Close()
 	for _, w := range l.wires {
 		if w != nil {
-			w.drop()
+			w.Close()
 		}
 	}
 	l.closePoller()

@@ -7,9 +7,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// sweepEvery is the interval between two periodic checks (sweeps). One kind checks a relay's client-server connection
-// pairs during a drain; the other, a loop's sessions with deadlines. A pair is quiet if no byte has passed between two
-// sweeps.
+// sweepEvery is the interval between two checks of a relay's connections during a drain.
 const sweepEvery = 20 * time.Millisecond
 
 // drain is the period over which the relays close their client connections: its start and its length.

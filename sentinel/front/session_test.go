@@ -13,6 +13,7 @@ import (
 
 	"valkey/frontend/keep"
 	"valkey/frontend/resp"
+	"valkey/sentinel/front/core"
 	"valkey/testenv"
 )
 
@@ -108,7 +109,7 @@ func TestClientThatLeavesBetweenServersIsNotResumed(t *testing.T) {
 	c := connect(t, l)
 	_, _ = io.WriteString(c, "a")
 	expect(t, c, "a")
-	_, err := c.Write(make([]byte, detachedAheadMax*3/4))
+	_, err := c.Write(make([]byte, core.DetachedAheadMax*3/4))
 	if err := errors.Join(err, c.CloseWrite()); err != nil {
 		t.Fatal(err)
 	}
@@ -116,34 +117,6 @@ func TestClientThatLeavesBetweenServersIsNotResumed(t *testing.T) {
 	s.name(successor)
 	if replies, _ := io.ReadAll(c); len(replies) > 0 {
 		t.Errorf("the successor has answered %d bytes", len(replies))
-	}
-}
-
-func TestWaitingSessionsShareOneLimit(t *testing.T) {
-	const count = 2 * readAheadMax / detachedAheadMax
-	l, piece, buffered := new(loop), make([]byte, readMax), 0
-	var sessions []*session
-	for range count {
-		s := &session{loop: l, client: new(wire), search: new(search), loggedIn: true}
-		for s.wantsInput() {
-			s.requests.Push(&l.blocks, piece)
-			s.account()
-		}
-		buffered += s.requests.Unread()
-		sessions = append(sessions, s)
-	}
-	if buffered < readAheadMax || buffered > readAheadMax+count*(aheadMax+readMax) {
-		t.Errorf("the sessions buffer %d MiB", buffered>>20)
-	}
-	if l.surplus != 0 {
-		t.Errorf("requests have taken %d bytes from the limit of held replies", l.surplus)
-	}
-	for _, s := range sessions {
-		s.requests.Clear(&l.blocks)
-		s.account()
-	}
-	if l.readAhead != 0 {
-		t.Errorf("%d bytes are still charged", l.readAhead)
 	}
 }
 

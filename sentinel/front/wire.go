@@ -4,17 +4,20 @@ import (
 	"crypto/tls"
 	"errors"
 	"net"
+	"time"
 
 	"golang.org/x/sys/unix"
 
 	"valkey/internal/bytequeue"
 	"valkey/internal/sockets"
+	"valkey/sentinel/front/core"
 )
 
-// wire is a non-blocking socket owned by a loop, with or without TLS. It holds no buffer while idle.
+// wire is a non-blocking socket owned by a loop, with or without TLS. It holds no buffer while idle. It
+// implements the sockets of package core.
 type wire struct {
 	loop  *loop
-	owner wireOwner
+	owner core.Owner
 	// secure is nil without TLS.
 	secure *secure
 	unsent bytequeue.Queue
@@ -29,13 +32,6 @@ type wire struct {
 	// again is set while the wire is in loop.rereads, because it may have input that epoll will not report.
 	again   bool
 	dropped bool
-}
-
-// wireOwner handles the events of a wire (a non-blocking socket). A session owns the wire to its client; a sharedLink
-// or an ownLink owns a wire to a server.
-type wireOwner interface {
-	// serve is called when the wire may have input, or has flushed pending output. A spurious call is harmless.
-	serve(readable bool)
 }
 
 // newWire takes over the socket of conn, which is a plain TCP connection or comes from secured. On success it closes
@@ -57,9 +53,9 @@ func newWire(conn net.Conn) (*wire, error) {
 	return w, nil
 }
 
-// read returns up to limit bytes of input, which are valid until the loop's next read. It returns no bytes and no error
+// Read returns up to limit bytes of input, which are valid until the loop's next read. It returns no bytes and no error
 // if there is no input yet.
-func (w *wire) read(limit int) ([]byte, error) {
+func (w *wire) Read(limit int) ([]byte, error) {
 	room := w.loop.input[:limit]
 	if w.secure == nil {
 		n, err := receive(w.fd, room)
@@ -84,8 +80,8 @@ func (w *wire) read(limit int) ([]byte, error) {
 	return room[:total], nil
 }
 
-// write sends b, encrypted if the wire uses TLS, and buffers what the socket does not accept.
-func (w *wire) write(b []byte) {
+// Write sends b, encrypted if the wire uses TLS, and buffers what the socket does not accept.
+func (w *wire) Write(b []byte) {
 	if w.secure == nil {
 		w.send(b)
 		return
@@ -93,7 +89,7 @@ func (w *wire) write(b []byte) {
 	s, l := w.secure, w.loop
 	s.records = l.records
 	if _, err := s.tls.Write(b); err != nil {
-		w.fail()
+		w.Fail()
 	}
 	l.records = s.records[:0]
 	w.sendRecords()
@@ -123,14 +119,14 @@ func (w *wire) offer(b []byte) int {
 		return n
 	}
 	if errno != unix.EAGAIN && errno != unix.EINTR {
-		w.fail()
+		w.Fail()
 	}
 	return 0
 }
 
-// flush writes buffered output. It stops after about readMax bytes, so that other wires get their turn.
+// flush writes buffered output. It stops after about core.ReadMax bytes, so that other wires get their turn.
 func (w *wire) flush() {
-	for sent := 0; w.isBehind() && sent < readMax; {
+	for sent := 0; w.isBehind() && sent < core.ReadMax; {
 		next := w.unsent.Peek()
 		n := w.offer(next)
 		w.unsent.Advance(n)
@@ -148,13 +144,13 @@ func (w *wire) flush() {
 // isBehind reports whether the wire has buffered output that the socket has not accepted yet.
 func (w *wire) isBehind() bool { return w.unsent.Unread() > 0 }
 
-func (w *wire) fail() {
+func (w *wire) Fail() {
 	w.failed = true
 	w.unsent.Clear(&w.loop.blocks)
 }
 
-// endOutput shuts down the sending side, once all buffered output has been sent.
-func (w *wire) endOutput() {
+// EndOutput shuts down the sending side, once all buffered output has been sent.
+func (w *wire) EndOutput() {
 	if w.ending {
 		return
 	}
@@ -165,9 +161,9 @@ func (w *wire) endOutput() {
 	w.flush()
 }
 
-// watch updates the wire's epoll registration: for input if reads is set, and for output while any is buffered. In a
+// Watch updates the wire's epoll registration: for input if reads is set, and for output while any is buffered. In a
 // steady flow nothing changes, so it makes no system call.
-func (w *wire) watch(reads bool) {
+func (w *wire) Watch(reads bool) {
 	var events uint32
 	if reads {
 		events |= unix.EPOLLIN
@@ -190,21 +186,40 @@ func (w *wire) watch(reads bool) {
 	}
 	w.events = events
 	if unix.EpollCtl(w.loop.epoll, op, int(w.fd), &unix.EpollEvent{Events: events, Fd: w.fd}) != nil {
-		w.fail()
+		w.Fail()
 		_ = unix.Shutdown(int(w.fd), unix.SHUT_RDWR) // The owner's next read then returns EOF.
 		w.loop.reread(w)
 	}
 }
 
-// drop closes the socket and discards any buffered output.
-func (w *wire) drop() {
+// Close closes the socket and discards any buffered output.
+func (w *wire) Close() {
 	w.dropped = true
 	if w.loop != nil {
 		// Closing alone may leave the socket in epoll: a child forked for a reload holds a copy of the descriptor until its
 		// exec.
 		_ = unix.EpollCtl(w.loop.epoll, unix.EPOLL_CTL_DEL, int(w.fd), nil)
-		w.fail()
+		w.Fail()
 		w.loop.wires[w.fd] = nil
 	}
 	_ = unix.Close(int(w.fd)) // The descriptor is gone either way.
+}
+
+func (w *wire) Unsent() int              { return w.unsent.Unread() }
+func (w *wire) HasFailed() bool          { return w.failed }
+func (w *wire) HasHungUp() bool          { return hasHungUp(w.fd) }
+func (w *wire) WidenWindow()             { widenWindow(w.fd) }
+func (w *wire) RoundTrip() time.Duration { return sockets.RoundTrip(w.fd) }
+func (w *wire) SendRate() uint64         { return sockets.SendRate(w.fd) }
+func (w *wire) LimitUnsent(bytes int)    { sockets.LimitUnsent(w.fd, bytes) }
+
+// clientWire is a wire that counts for Options.MaxClients.
+type clientWire struct{ *wire }
+
+func (c clientWire) Close() {
+	if c.secure != nil {
+		c.EndOutput()
+	}
+	c.wire.Close()
+	c.loop.dispatcher.port.stats.clients.Add(-1)
 }

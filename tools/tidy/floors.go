@@ -156,8 +156,9 @@ var rooms = []room{
 	layer(monitorStages, "sentinel/monitor/failover", 2),
 	{path: "sentinel/monitor", floor: 2, may: monitorStages, pure: true},
 	{path: "sentinel/link", floor: 3, may: []string{"frontend/resp", "internal/sockets"}},
+	{path: "sentinel/front/core", floor: 2, may: []string{"frontend/resp"}, pure: true},
 	{path: "sentinel/front", floor: 6, may: []string{
-		"sentinel/link", "frontend/resp", "frontend/web", "internal/sockets",
+		"sentinel/front/core", "sentinel/link", "frontend/resp", "frontend/web", "internal/sockets",
 	}},
 	{path: "sentinel/front/reload", floor: 7, may: []string{"sentinel/front"}},
 	{path: "sentinel/admission", floor: 3, may: []string{"sentinel/monitor"}, pure: true},

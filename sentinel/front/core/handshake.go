@@ -1,4 +1,4 @@
-package front
+package core
 
 import (
 	"bytes"
@@ -10,6 +10,9 @@ import (
 
 // handshake is the state of a session's KEEPSESSION handshake with a server. Package keep defines the protocol.
 type handshake struct {
+	// state rebuilds the session, and is nil for a new one. replay follows it in a recovery.
+	state, replay []byte
+
 	awaits   awaited
 	hasTerms bool
 	unsent   []byte
@@ -17,7 +20,7 @@ type handshake struct {
 	answer []byte
 
 	outcome keep.Outcome
-	// frames decodes the new server's output. It replaces session.frames only when the handshake is complete, so that a
+	// frames decodes the new server's output. It replaces Session.frames only when the handshake is complete, so that a
 	// failed attempt loses nothing that the last server sent.
 	frames keep.Decoder
 }
@@ -38,29 +41,24 @@ const (
 	// awaitsCheckpoint expects the server's first report of consumed input (checkpoint), which completes a handshake that
 	// asked for crash recovery (keep.Terms).
 	awaitsCheckpoint
+	// awaitsNothing means that the handshake is complete.
+	awaitsNothing
 )
 
-// newHandshake returns a handshake whose KEEPSESSION greeting is ready to send. hasTerms adds keep.Terms, which ask the
-// server to make the session recoverable after a crash. Every server that supports multiplexed links understands them.
-func (s *session) newHandshake(hasTerms bool) handshake {
-	h, word := handshake{hasTerms: hasTerms}, keep.Resume
-	if s.frames.State == nil {
+// greet queues the first request. terms is nil for a server that knows none.
+func (h *handshake) greet(terms *keep.Terms) {
+	word := keep.Resume
+	if h.state == nil {
 		h.awaits, word = awaitsAcceptance, keep.New
 	}
-	if !hasTerms {
+	if terms == nil {
 		h.unsent = resp.AppendCommand(nil, keep.Command, keep.Version, word)
-		return h
+		return
 	}
-	terms := keep.Terms{WaitMs: s.loop.dispatcher.port.coveredWait().Milliseconds(), Sent: s.doubtful}
-	if r := s.search.recovery; r != nil {
-		question := r.question
-		if question.WaitMs > 0 {
-			question.WaitMs -= min(uint64((s.loop.now - s.anchoredAt).Milliseconds()), question.WaitMs-1)
-		}
-		h.awaits, terms.Recovery = awaitsOutcome, &question
+	if terms.Recovery != nil {
+		h.awaits = awaitsOutcome
 	}
-	h.unsent = terms.Greeting(word)
-	return h
+	h.unsent, h.hasTerms = terms.Greeting(word), true
 }
 
 func (h *handshake) appendNext(b []byte, limit int) []byte {
@@ -69,46 +67,45 @@ func (h *handshake) appendNext(b []byte, limit int) []byte {
 	return b
 }
 
-// takeAnswer consumes the server's handshake bytes from b, and returns any bytes that follow the handshake.
-func (s *session) takeAnswer(b []byte) (rest []byte) {
-	for len(b) > 0 && s.phase == greeting {
-		var err error
-		switch h := &s.search.handshake; h.awaits {
+// take consumes the server's bytes. It returns the replies for the client among them, and any bytes that are left when
+// the handshake is complete.
+func (h *handshake) take(b []byte) (replies, rest []byte, err error) {
+	for len(b) > 0 && h.awaits != awaitsNothing && err == nil {
+		switch h.awaits {
 		case awaitsState:
 			b = h.takeState(b)
 		case awaitsCheckpoint:
-			b, err = nil, s.takeFirstFrames(b)
+			replies, err = h.frames.Decode(b)
+			if h.frames.HasCheckpoint {
+				h.awaits = awaitsNothing
+			}
+			return replies, nil, err
 		default:
-			b, err = s.takeLine(b)
-		}
-		if err != nil {
-			s.fail(err)
-			return nil
+			b, err = h.takeLine(b)
 		}
 	}
-	return b
+	return nil, b, err
 }
 
-func (s *session) takeLine(b []byte) (rest []byte, err error) {
-	h := &s.search.handshake
+func (h *handshake) takeLine(b []byte) (rest []byte, err error) {
 	line, rest, isWhole := bytes.Cut(b, []byte("\n"))
-	h.answer = append(h.answer, line[:min(len(line), refusalBytesMax-len(h.answer))]...)
-	if !isWhole && len(h.answer) < refusalBytesMax {
+	h.answer = append(h.answer, line[:min(len(line), RefusalBytesMax-len(h.answer))]...)
+	if !isWhole && len(h.answer) < RefusalBytesMax {
 		return nil, nil
 	}
 	answer := string(h.answer) + "\n"
 	h.answer = nil
 	switch {
 	case h.awaits == awaitsOutcome:
-		return rest, s.takeOutcome(answer)
+		return rest, h.takeOutcome(answer)
 	case answer != keep.OK:
-		return nil, refusalOf(answer)
+		return nil, RefusalOf(answer)
 	case h.awaits == awaitsInvitation:
-		h.awaits, h.unsent = awaitsAcceptance, s.frames.State
+		h.awaits, h.unsent = awaitsAcceptance, h.state
 	case h.hasTerms:
 		h.awaits = awaitsCheckpoint
 	default:
-		s.arrive(nil)
+		h.awaits = awaitsNothing
 	}
 	return rest, nil
 }
@@ -116,18 +113,15 @@ func (s *session) takeLine(b []byte) (rest []byte, err error) {
 // endOfRecovery is the request that marks the end of the session's state, in a handshake that recovers from a crash.
 var endOfRecovery = resp.AppendCommand(nil, keep.Command)
 
-func (s *session) takeOutcome(answer string) error {
-	h := &s.search.handshake
+func (h *handshake) takeOutcome(answer string) error {
 	outcome, ok := keep.ParseOutcome(answer)
 	switch {
 	case !ok:
-		return refusalOf(answer)
-	case outcome.Ran > uint64(s.requests.Unread()):
-		return keep.ErrUnproven
+		return RefusalOf(answer)
 	case outcome.StateBytes > 0:
 		h.awaits = awaitsState
 	default:
-		h.awaits, h.unsent = awaitsAcceptance, slices.Concat(s.frames.State, s.search.recovery.replay, endOfRecovery)
+		h.awaits, h.unsent = awaitsAcceptance, slices.Concat(h.state, h.replay, endOfRecovery)
 	}
 	h.outcome = outcome
 	return nil
@@ -144,24 +138,4 @@ func (h *handshake) takeState(b []byte) (rest []byte) {
 		h.answer = nil
 	}
 	return b[n:]
-}
-
-// takeFirstFrames decodes the new server's first frames. It holds their replies back until a checkpoint arrives, which
-// completes the handshake.
-func (s *session) takeFirstFrames(piece []byte) error {
-	frames := &s.search.frames
-	replies, err := frames.Decode(piece)
-	switch {
-	case err != nil:
-		return err
-	case frames.HasCheckpoint:
-		s.arrive(replies)
-	case s.held.Unread() > 2*keep.CarriedMax:
-		// A valid recovery never sends this much: it has only the replies saved for the session, and a subscriber's missed
-		// messages.
-		return keep.ErrFrame
-	default:
-		s.held.Push(&s.loop.blocks, replies)
-	}
-	return nil
 }

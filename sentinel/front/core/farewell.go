@@ -1,4 +1,4 @@
-package front
+package core
 
 import (
 	"time"
@@ -10,44 +10,46 @@ import (
 // primary to hand it over. The session sends that server no more requests. The hand-over arrives after all pending
 // replies, so a slow network or a slow client can delay it.
 type farewell struct {
+	session *Session
 	// began is when the wait for the server started. It is reset while a slow client is the cause of the delay.
 	began time.Duration
 	// stuckSince is when the session's buffers for requests and replies both became full. It is 0 while either has space.
 	stuckSince time.Duration
 }
 
-// beginFarewell starts the wait for the old primary to hand over a live session, once the sentinels stop naming it. A
+// begin starts the wait for the old primary to hand over a live session, once the sentinels stop naming it. A
 // session that can recover from a crash moves at once if the server has fallen silent, since the server has then most
 // likely died.
-func (s *session) beginFarewell() {
-	now := s.loop.now
-	s.farewell = &farewell{began: now}
-	if s.isRecoverable() && !s.isBackedUp() && now-s.carrier.progress().heardAt >= silentAfter {
+func (f *farewell) begin() {
+	s := f.session
+	now := s.pool.Now
+	if s.isRecoverable() && !s.replies.isBackedUp() && now-s.carrier.progress().heardAt >= silentAfter {
 		s.move()
 		return
 	}
-	s.loop.keepTime(s)
+	s.pool.keepTime(s)
 }
 
 // mustHoldReplies reports whether the request buffer is full during the wait for a hand-over, which blocks the client's
 // writes. A client that sends everything before it reads would then deadlock. So the session buffers replies beyond its
 // usual window, until the hand-over that follows them arrives.
-func (s *session) mustHoldReplies() bool { return s.farewell != nil && s.requests.Unread() >= aheadMax }
+func (f *farewell) mustHoldReplies() bool { return f != nil && f.session.requests.Unread() >= aheadMax }
 
 // mustHoldRequests reports whether to keep reading and buffering requests beyond the usual limit, aheadMax, while the
 // session waits to be handed over. That is needed once the reply buffer is full too: the client may read no reply until
 // it has finished sending.
-func (s *session) mustHoldRequests() bool {
-	return s.farewell != nil && s.isBackedUp() && s.requests.Unread() < s.carriedMax()
+func (f *farewell) mustHoldRequests() bool {
+	return f != nil && f.session.replies.isBackedUp() && f.session.requests.Unread() < f.session.carriedMax()
 }
 
-// tickFarewell enforces the timeouts while the session waits for its former primary to hand it over. It stops waiting
+// tick enforces the timeouts while the session waits for its former primary to hand it over. It stops waiting
 // for a server that makes no progress, and abandons a session that is deadlocked with its client.
-func (s *session) tickFarewell() {
-	f, now := s.farewell, s.loop.now
-	if s.isBackedUp() {
+func (f *farewell) tick() {
+	s := f.session
+	now := s.pool.Now
+	if s.replies.isBackedUp() {
 		f.began = now
-		s.tickStuck()
+		f.tickStuck()
 		return
 	}
 	f.stuckSince = 0
@@ -66,14 +68,15 @@ func (s *session) tickFarewell() {
 	}
 }
 
-func (s *session) tickStuck() {
-	switch f, now := s.farewell, s.loop.now; {
+func (f *farewell) tickStuck() {
+	s := f.session
+	switch now := s.pool.Now; {
 	case s.wantsInput():
 		f.stuckSince = 0
 	case f.stuckSince == 0:
 		f.stuckSince = now
-	case now-f.stuckSince >= s.loop.dispatcher.port.options.Wait:
-		s.abandon(errStuck)
+	case now-f.stuckSince >= s.pool.Timeouts.Wait:
+		s.exit.abandon(errStuck)
 	}
 }
 

@@ -1,15 +1,17 @@
-package front
+package core
 
-import "valkey/frontend/keep"
+import (
+	"valkey/frontend/keep"
+)
 
 // mover reconnects to the new primary the sessions whose clients are not waiting for a reply. It starts only a few
 // handshakes at a time, so that they never delay a session whose client is waiting.
 type mover struct {
-	loop *loop
+	pool *Pool
 	// listeners and idle are the queues of sessions to resume on a new primary. listeners holds subscribers, clients with
 	// a client-side cache, and other sessions that were not idle. That queue goes first, since the new primary keeps
 	// missed messages only for a short time.
-	listeners, idle []*session
+	listeners, idle []*Session
 	// resuming counts the event loop's sessions that are in the handshake to resume on a server, including those that
 	// skipped the queues.
 	resuming int
@@ -18,7 +20,7 @@ type mover struct {
 	trouble error
 }
 
-func (m *mover) enqueue(s *session) {
+func (m *mover) enqueue(s *Session) {
 	switch {
 	case s.search.isListed:
 	case s.wasIdle && !s.frames.Checkpoint.Flags.Has(keep.Caches):
@@ -35,10 +37,10 @@ func (m *mover) advance() {
 		return
 	}
 	most := resumingMax
-	if !m.loop.route.takesLinks() {
+	if !m.pool.shell.TakesLinks() {
 		most = dialingMax
 	}
-	for _, queue := range [...]*[]*session{&m.listeners, &m.idle} {
+	for _, queue := range [...]*[]*Session{&m.listeners, &m.idle} {
 		for len(*queue) > 0 && m.resuming < most {
 			s := (*queue)[0]
 			(*queue)[0], *queue = nil, (*queue)[1:]
@@ -46,8 +48,8 @@ func (m *mover) advance() {
 				s.search.isListed = false
 			}
 			if s.phase == queued {
-				s.try()
-				s.settle()
+				s.search.try()
+				s.advance()
 			}
 		}
 	}

@@ -1,0 +1,58 @@
+package core
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"valkey/frontend/keep"
+	"valkey/frontend/resp"
+)
+
+// ErrNoSessions means that the primary does not support kept sessions.
+const ErrNoSessions = resp.Error("ERR The primary keeps no sessions any more; connect again")
+
+// Reasons why a session's attempt to reach a server fails, or why the session cannot move to the next primary.
+var (
+	ErrNoLinks  = errors.New("the server knows no links")
+	errRetired  = errors.New("the server takes no new session on this link")
+	errSilent   = errors.New("the server does not answer")
+	errTooLarge = errors.New("its server is lost, and its requests or replies are more than it can carry")
+	errNoAnchor = errors.New("its server is lost, and it has state that cannot move, such as MONITOR or keyspace events")
+	errSuspect  = errors.New("a request has been outstanding in two crashes, and may be their cause")
+	errStuck    = errors.New("the client reads no reply, and sends more than a session can carry to the next primary")
+)
+
+// ErrNoPrimary is the error for a client that has waited too long for a primary. It uses the code "MASTERDOWN", which
+// clients know from replicas that have lost their primary, and after which they retry.
+func ErrNoPrimary(name string, waited time.Duration, why string) resp.Error {
+	return resp.Error(fmt.Sprintf("MASTERDOWN The front port has reached no primary of %q in %v: %s", name, waited, why))
+}
+
+// errOfServer wraps a server's error reply, so that it reaches the client unchanged.
+func errOfServer(text string) resp.Error { return resp.Error(text) }
+
+// knowsNoSessions reports whether an error reply shows that the server took KEEPSESSION for an ordinary command, and so
+// does not support it.
+func knowsNoSessions(refusal string) bool {
+	return strings.HasPrefix(refusal, "ERR unknown command") || strings.HasPrefix(refusal, "NOAUTH")
+}
+
+// RefusalOf converts a server's answer other than OK into an error.
+func RefusalOf(answer string) error {
+	text, isError := strings.CutPrefix(strings.TrimSpace(answer), "-")
+	switch {
+	case !isError:
+		return fmt.Errorf("the server answers %.32q, so it may need TLS", text)
+	case knowsNoSessions(text):
+		return ErrNoSessions
+	}
+	return errOfServer(text)
+}
+
+// IsFinal reports whether there is no point in retrying: err is nil, or a refusal other than keep.ErrNotPrimary.
+func IsFinal(err error) bool {
+	refusal, refused := errors.AsType[resp.Error](err)
+	return err == nil || refused && refusal != keep.ErrNotPrimary
+}

@@ -1,0 +1,58 @@
+package core
+
+import "time"
+
+// Limits of kept sessions, which the front port carries over from one primary to the next. See also keep.CarriedMax.
+const (
+	// ReadMax is the most bytes read from one socket, or flushed to it, in one turn of a loop.
+	ReadMax = 256 << 10
+	// aheadMax is the number of unsent request bytes at which a session stops reading from its client.
+	aheadMax = 64 << 10
+	// DetachedAheadMax replaces aheadMax while a session is between two servers and its loop is within readAheadMax. A
+	// client's hang-up travels behind its requests, so it shows only if they are read.
+	DetachedAheadMax = 16 << 20
+	readAheadMax     = 128 << 20
+	// strangerMax replaces ReadMax and keep.CarriedMax for a client that has not logged in.
+	strangerMax = 64 << 10
+	// RefusalBytesMax is the most bytes read of a server's error reply during a handshake.
+	RefusalBytesMax = 2 << 10
+
+	// heldAnywayMax is how many bytes of replies any session may hold back while it waits for a recovery point (anchor).
+	// It may hold more only while the excess of all sessions on its loop is within surplusMax.
+	heldAnywayMax = 256 << 10
+	surplusMax    = 256 << 20
+	// confirmAfter is the longest delay before a session confirms its latest recovery point (anchor) to the server, which
+	// can then free what it keeps for a recovery. It applies if, since the last confirmation, the session has run a write
+	// or received more than unconfirmedMax bytes.
+	confirmAfter   = 100 * time.Millisecond
+	unconfirmedMax = 4 << 10
+
+	// resumingMax is how many of an event loop's sessions may be in the handshake to resume on a server at once. Beyond
+	// that, sessions whose client is not waiting for a reply are queued.
+	resumingMax = 64
+	// dialingMax replaces resumingMax if the server does not support multiplexed connections, so that each session has to
+	// dial it.
+	dialingMax = 8
+
+	// farewellMax is how long a session waits for a former primary to hand it over. The timeout restarts with each
+	// progressBytes that the server sends, up to backlogMax in all.
+	farewellMax   = time.Second
+	progressBytes = 16 << 10
+	backlogMax    = time.Minute
+	// coveredFarewellMax replaces farewellMax, the wait for a former primary to hand a session over, if the session could
+	// also resume without that, from its last recovery point (anchor).
+	coveredFarewellMax = 10 * time.Millisecond
+	// silentAfter is how long a former primary must have been silent before a session that can recover without it stops
+	// waiting to be handed over.
+	silentAfter = 150 * time.Millisecond
+
+	// DialPause is the delay after the first failed attempt to reach the primary. It doubles up to Timeouts.Retry, or
+	// idlePauseMax for an idle session.
+	DialPause = 20 * time.Millisecond
+	// idlePauseMax caps the retry delay of an idle session that has no server.
+	idlePauseMax = 5 * time.Second
+	// LingerMax is how long a connection that is being closed stays open, so that the client can read the last reply.
+	LingerMax = time.Second
+	// sweepEvery is the interval between checks of the sessions' deadlines.
+	sweepEvery = 20 * time.Millisecond
+)

@@ -1,0 +1,66 @@
+package core
+
+import (
+	"math"
+
+	"valkey/frontend/mux"
+)
+
+// linkKey identifies a shared link within a loop. Sessions share a link only if their keys are equal.
+type linkKey struct {
+	entry Entry
+	// number is sent in the link's greeting, and selects the server's event loop.
+	number uint32
+}
+
+// links is the set of shared links from one loop to the servers.
+type links struct {
+	pool *Pool
+	// open holds the multiplexed links that accept new sessions. All of them go to the primary to which the loop currently
+	// routes clients.
+	open map[linkKey]*Link
+	// due lists the links to flush at the end of this event loop iteration.
+	due []*Link
+	// all lists the links that have not ended, oldest first.
+	all []*Link
+}
+
+// carry opens a stream to the primary for s.
+func (set *links) carry(s *Session) *stream {
+	key := linkKey{entry: s.entry, number: set.pool.shell.NextLinkNumber()}
+	k := set.open[key]
+	if k == nil {
+		k = set.dial(key)
+		set.open[key] = k
+	}
+	t := k.openStream(s)
+	if k.lastID == math.MaxUint32 {
+		k.retire()
+	}
+	return t
+}
+
+func (set *links) dial(key linkKey) *Link {
+	k := &Link{pool: set.pool, key: key, streams: map[uint32]*stream{}, window: mux.WindowFor(0)}
+	set.all = append(set.all, k)
+	set.pool.shell.DialLink(k, key.entry, key.number)
+	return k
+}
+
+// queue schedules the link k to be flushed at the end of this event loop iteration, so that one write carries the data
+// of all the sessions that share k.
+func (set *links) queue(k *Link) {
+	if !k.isDue {
+		k.isDue = true
+		set.due = append(set.due, k)
+	}
+}
+
+func (set *links) flush() {
+	for i := 0; i < len(set.due); i++ { // Flushing a link may append other links to due.
+		k := set.due[i]
+		k.flush()
+		set.due[i], k.isDue = nil, false
+	}
+	set.due = set.due[:0]
+}

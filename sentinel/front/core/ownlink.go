@@ -1,0 +1,85 @@
+package core
+
+import (
+	"valkey/frontend/keep"
+)
+
+// OwnLink connects one session to its server over a dedicated connection. It is the [carrier] for a server that does
+// not support multiplexed links.
+type OwnLink struct {
+	// session is the session that uses this connection, or nil once it has stopped using it.
+	session *Session
+	// socket is nil until the connection is established.
+	socket Socket
+	meter  progressMeter
+}
+
+func newOwnLink(s *Session) *OwnLink {
+	o := &OwnLink{session: s}
+	s.pool.shell.DialOwn(o, s.entry)
+	return o
+}
+
+// Connected gives the link its socket.
+func (o *OwnLink) Connected(socket Socket) {
+	if o.session == nil {
+		socket.Close()
+		return
+	}
+	o.socket = socket
+	o.session.advance()
+}
+
+// Fail says that the server cannot be reached.
+func (o *OwnLink) Fail(why error) {
+	if o.session != nil {
+		o.session.serverLost(why)
+	}
+}
+
+// Serve implements Owner.
+func (o *OwnLink) Serve(readable bool) {
+	s := o.session
+	if !readable || !o.reads() {
+		s.advance()
+		return
+	}
+	switch b, err := o.socket.Read(min(ReadMax, s.replies.window())); {
+	case err != nil:
+		s.serverLost(err)
+	case len(b) == 0:
+		s.advance()
+	default:
+		o.meter.count(len(b), s.pool.Now)
+		s.receive(b)
+	}
+}
+
+func (o *OwnLink) reads() bool { return o.session.phase == greeting || !o.session.replies.isBackedUp() }
+
+func (o *OwnLink) advance() {
+	s, w := o.session, o.socket
+	if w == nil {
+		return
+	}
+	for p := s.pool; s.hasUnsent() && w.Unsent() == 0; {
+		p.outgoing = s.appendNext(p.outgoing[:0], ReadMax)
+		w.Write(p.outgoing)
+	}
+	if s.takeEnd() {
+		w.EndOutput()
+	}
+	w.Watch(o.reads())
+}
+
+func (o *OwnLink) leave() {
+	o.session = nil
+	if o.socket != nil {
+		o.socket.Close()
+	}
+}
+
+func (o *OwnLink) release(keep.Ticket)     {}
+func (o *OwnLink) distrust()               {}
+func (o *OwnLink) progress() progressMeter { return o.meter }
+func (o *OwnLink) window() int             { return ReadMax }

@@ -1,0 +1,147 @@
+package core
+
+import (
+	"cmp"
+	"math/rand/v2"
+	"net/netip"
+	"slices"
+	"time"
+
+	"valkey/internal/bytequeue"
+)
+
+// Pool holds the sessions of one event loop, and the links that carry them. In each turn the loop sets Now, serves the
+// owners of the ready sockets, and calls EndTurn.
+type Pool struct {
+	// Now is when the current turn began. It must be positive, since a time of 0 means "none" throughout.
+	Now      time.Duration
+	Timeouts Timeouts
+
+	shell Shell
+	// name is the sentinels' name for the primary.
+	name string
+	// noPrimary says why no primary is known. It is nil if one is.
+	noPrimary error
+
+	// sessions lists those whose client's socket is open, each at its index.
+	sessions []*Session
+	links    links
+	mover    mover
+
+	// timed lists the sessions that have a pending deadline; see Session.tick.
+	timed   []*Session
+	sweepAt time.Duration
+	// drain is nil until a drain begins.
+	drain *drainPlan
+
+	// surplus is the total, over all sessions, of the reply bytes that each buffers beyond its own allowance
+	// (heldAnywayMax); see Session.account.
+	surplus int
+	// readAhead is like surplus, for unsent requests. It has a limit of its own, so that waiting sessions never cost
+	// the others their cover against a crash.
+	readAhead int
+	blocks    bytequeue.Pool
+	// outgoing is the scratch buffer in which an OwnLink collects requests for a write.
+	outgoing []byte
+}
+
+// NewPool returns an empty pool for the primary that the sentinels know by name.
+func NewPool(shell Shell, name string) *Pool {
+	p := &Pool{shell: shell, name: name}
+	p.links, p.mover = links{pool: p, open: map[linkKey]*Link{}}, mover{pool: p}
+	return p
+}
+
+// Admit begins a session for a client that has already waited so long for a primary.
+func (p *Pool) Admit(client Client, address netip.AddrPort, from Entry, waited time.Duration) *Session {
+	s := &Session{pool: p, client: client, address: address, entry: from, index: len(p.sessions)}
+	s.replies.session, s.exit.session = s, s
+	s.search = &search{session: s, waitsSince: cmp.Or(p.Now-waited, 1), pause: DialPause}
+	p.sessions = append(p.sessions, s)
+	if p.drain != nil {
+		p.drain.schedule(s)
+	}
+	s.search.try()
+	s.advance()
+	return s
+}
+
+func (p *Pool) remove(s *Session) {
+	last := len(p.sessions) - 1
+	p.sessions[s.index] = p.sessions[last]
+	p.sessions[s.index].index = s.index
+	p.sessions = slices.Delete(p.sessions, last, last+1)
+}
+
+// Reroute says that the shell dials another primary from now on, or that it knows none for the reason noPrimary.
+func (p *Pool) Reroute(noPrimary error) {
+	p.noPrimary, p.mover.trouble = noPrimary, nil
+	p.RetireLinks()
+	for _, s := range slices.Clone(p.sessions) {
+		if s.phase != closed {
+			s.reroute()
+		}
+	}
+}
+
+// RetireLinks keeps further sessions off the present links, as after a change of certificates.
+func (p *Pool) RetireLinks() {
+	for _, k := range p.links.all {
+		k.retire()
+	}
+}
+
+// Drain ends each session between two requests, from a random time within the period over. A session that is still busy
+// a time of grace after that period has its input cut off.
+func (p *Pool) Drain(over, grace time.Duration, random *rand.Rand) {
+	p.drain = &drainPlan{began: p.Now, over: over, grace: grace, random: random}
+	for _, s := range p.sessions {
+		p.drain.schedule(s)
+	}
+}
+
+// EndTurn enforces the deadlines that have passed, and writes to each link once.
+func (p *Pool) EndTurn() {
+	p.sweep()
+	p.mover.advance()
+	p.links.flush()
+}
+
+// Patience returns how long the next turn can wait, if no socket becomes ready.
+func (p *Pool) Patience() time.Duration {
+	if len(p.timed) > 0 {
+		return max(0, p.sweepAt-p.Now)
+	}
+	return time.Hour
+}
+
+// Close closes the connections of all clients.
+func (p *Pool) Close() {
+	for _, s := range slices.Clone(p.sessions) {
+		s.exit.close()
+	}
+}
+
+// keepTime makes the pool call s.tick every sweepEvery, until tick reports that no deadline is pending.
+func (p *Pool) keepTime(s *Session) {
+	if !s.isTimed {
+		s.isTimed = true
+		p.timed = append(p.timed, s)
+	}
+}
+
+func (p *Pool) sweep() {
+	if len(p.timed) == 0 || p.Now < p.sweepAt {
+		return
+	}
+	p.sweepAt = p.Now + sweepEvery
+	n := len(p.timed)
+	for i := range n {
+		s := p.timed[i]
+		s.isTimed = false
+		if s.tick() {
+			p.keepTime(s)
+		}
+	}
+	p.timed = slices.Delete(p.timed, 0, n)
+}

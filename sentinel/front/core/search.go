@@ -1,0 +1,235 @@
+package core
+
+import (
+	"cmp"
+	"errors"
+	"time"
+
+	"valkey/frontend/keep"
+)
+
+// search is the state of a session that is looking for a server: its first, or the next.
+type search struct {
+	session *Session
+	// waitsSince is when the client began to wait for a server; the timeout (see wait) counts from then. It is 0
+	// for an idle session, which has no timeout until its client sends a request.
+	waitsSince time.Duration
+	// due is when a resting session retries, or when the current handshake times out.
+	due time.Duration
+	// pause is the delay after the next failed attempt. It doubles with each failure.
+	pause time.Duration
+	// trouble is the error of the last failed attempt.
+	trouble error
+	// isHeld says that the client has had to wait for a primary, and not only for an ordinary first handshake. If it hangs
+	// up, its requests must not run: a client that has timed out sends them again on another connection.
+	isHeld bool
+	// isListed is set while the session is in one of the queues of sessions to reconnect (see [mover]).
+	isListed bool
+
+	// recovery is nil unless the session can resume from a recovery checkpoint (keep.Anchor) of its last server.
+	recovery *recovery
+
+	handshake
+}
+
+// isUrgent reports whether the client is waiting: it has unsent requests, or no server has accepted it yet.
+func (q *search) isUrgent() bool { return q.session.requests.Unread() > 0 || !q.session.isCounted }
+
+// wait is how long a session that is looking for a server may keep its client waiting.
+func (q *search) wait() time.Duration {
+	if q.recovery != nil {
+		return q.session.pool.Timeouts.CoveredWait
+	}
+	return q.session.pool.Timeouts.Wait
+}
+
+// restart begins again with another primary.
+func (q *search) restart() {
+	q.endTry()
+	q.isHeld = true
+	q.pause, q.trouble = DialPause, nil
+	q.seek()
+}
+
+// hurry is called when an idle session without a server gets a request. It starts the timeout, and connects at once
+// rather than wait in the queue of sessions to reconnect, or for the delay after a failed attempt.
+func (q *search) hurry() {
+	s := q.session
+	q.waitsSince, q.pause = s.pool.Now, DialPause
+	if s.phase == queued || s.phase == resting && q.trouble != nil {
+		q.try()
+	}
+}
+
+// seek starts a handshake at once if the client is waiting, and otherwise adds the session to the queue of sessions to
+// reconnect (see [mover]).
+func (q *search) seek() {
+	s := q.session
+	if q.isUrgent() {
+		q.try()
+		return
+	}
+	s.phase = queued
+	s.pool.mover.enqueue(s)
+	s.pool.keepTime(s)
+}
+
+// try begins a handshake with the primary.
+func (q *search) try() {
+	s, p := q.session, q.session.pool
+	p.keepTime(s)
+	if p.noPrimary != nil {
+		q.fail(p.noPrimary)
+		return
+	}
+	takesLinks := p.shell.TakesLinks()
+	if r := q.recovery; r != nil && !r.question.Idle && !takesLinks {
+		q.fail(keep.ErrUnproven)
+		return
+	}
+	s.phase, q.due = greeting, p.Now+q.wait()
+	if s.isCounted {
+		p.mover.resuming++
+	}
+	q.handshake = handshake{state: s.frames.State}
+	if q.recovery != nil {
+		q.replay = q.recovery.replay
+	}
+	if takesLinks { // Every server with links understands terms.
+		q.greet(q.terms())
+		s.carrier = p.links.carry(s)
+	} else {
+		q.greet(nil)
+		s.carrier = newOwnLink(s)
+	}
+}
+
+// terms ask a server to cover the session, and to recover it if its last server was lost.
+func (q *search) terms() *keep.Terms {
+	s := q.session
+	terms := &keep.Terms{WaitMs: s.pool.Timeouts.CoveredWait.Milliseconds(), Sent: s.requests.doubtful}
+	if q.recovery != nil {
+		question := q.recovery.question
+		if question.WaitMs > 0 {
+			question.WaitMs -= min(uint64((s.pool.Now - s.anchors.arrivedAt).Milliseconds()), question.WaitMs-1)
+		}
+		terms.Recovery = &question
+	}
+	return terms
+}
+
+// endTry detaches the session from its server, aborting any handshake. The session then waits for its next attempt to
+// connect.
+func (q *search) endTry() {
+	s := q.session
+	if s.phase == greeting && s.isCounted {
+		s.pool.mover.resuming--
+	}
+	s.leaveServer()
+	s.phase = resting
+}
+
+// takeAnswer consumes the server's handshake bytes from b, and returns any bytes that follow the handshake.
+func (q *search) takeAnswer(b []byte) (rest []byte) {
+	s := q.session
+	replies, rest, err := q.take(b)
+	switch {
+	case err != nil:
+		q.fail(err)
+	case q.outcome.Ran > uint64(s.requests.Unread()):
+		q.fail(keep.ErrUnproven)
+	case q.awaits == awaitsNothing:
+		q.arrive(replies)
+		return rest
+	case s.replies.held.Unread() > 2*keep.CarriedMax:
+		// A valid recovery never sends this much: it has only the replies saved for the session, and a subscriber's missed
+		// messages.
+		q.fail(keep.ErrFrame)
+	default:
+		s.replies.held.Push(&s.pool.blocks, replies)
+	}
+	return nil
+}
+
+// arrive makes the session live once a server has accepted it, and delivers the first replies to the client.
+func (q *search) arrive(replies []byte) {
+	s, p := q.session, q.session.pool
+	p.mover.trouble = nil
+	s.release(s.frames.Ticket)
+	if q.isHeld && (s.requests.ended && !s.requests.isDismissed || s.client.HasHungUp()) {
+		s.exit.finish()
+		return
+	}
+	if s.isCounted {
+		p.mover.resuming--
+		p.shell.Count(Detached, -1)
+		p.shell.Count(Moved, 1)
+	} else {
+		s.isCounted = true
+		p.shell.Count(Sessions, 1)
+	}
+	s.phase, s.search = live, nil
+	s.frames, s.anchors = q.frames, anchors{}
+	r := q.recovery
+	isSuspect := r != nil && s.requests.strike(r.outstanding) > q.outcome.Ran
+	s.requests.skip(&p.blocks, q.outcome.Ran)
+	s.replies.deliver(replies)
+	if isSuspect {
+		s.exit.abandon(errSuspect)
+		return
+	}
+	if r != nil && !r.question.Idle {
+		p.shell.Count(Recovered, 1)
+	}
+	s.followCheckpoint()
+}
+
+// fail ends a failed attempt to reach a server. Depending on why, it retries at once, retries after a delay, or
+// abandons the session.
+func (q *search) fail(why error) {
+	s := q.session
+	p := s.pool
+	q.endTry()
+	if errors.Is(why, ErrNoSessions) {
+		p.shell.DoubtSupport()
+	}
+	switch {
+	case errors.Is(why, ErrNoLinks), errors.Is(why, errRetired) && !errors.Is(q.trouble, errRetired):
+		q.trouble = why
+		q.seek() // Retry at once, on a dedicated connection or a new link.
+	case IsFinal(why):
+		s.exit.abandon(why)
+	default:
+		q.trouble, p.mover.trouble = why, why
+		q.isHeld = true
+		q.due = p.Now + q.pause
+		q.pause = min(2*q.pause, idlePauseMax)
+		if q.waitsSince != 0 {
+			q.pause = min(q.pause, p.Timeouts.Retry)
+		}
+	}
+}
+
+// tick enforces the deadlines of a session without a server: the handshake's timeout, the next retry, and the
+// limit on the client's total wait.
+func (q *search) tick() {
+	s := q.session
+	p := s.pool
+	if s.phase == greeting {
+		if p.Now < q.due {
+			return
+		}
+		s.carrier.distrust()
+		q.fail(errSilent)
+	}
+	// A session times out only after a failed attempt to connect, never just from waiting in the queue of sessions to
+	// reconnect.
+	trouble := cmp.Or(q.trouble, p.mover.trouble)
+	switch {
+	case s.search == nil:
+	case trouble != nil && q.waitsSince != 0 && p.Now-q.waitsSince >= q.wait():
+		s.exit.abandon(ErrNoPrimary(p.name, q.wait(), trouble.Error()))
+	case s.phase == resting && p.Now >= q.due:
+		q.seek()
+	}
+}

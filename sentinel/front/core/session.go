@@ -1,0 +1,269 @@
+package core
+
+import (
+	"errors"
+	"io"
+	"net/netip"
+
+	"valkey/frontend/keep"
+)
+
+// Session is a client connection that survives a change of primary. The package comment lists its phases. It forwards
+// traffic itself, and has a part for each other job.
+//
+// Every event handler updates the state and then calls advance, which derives what to send and what to wait for.
+type Session struct {
+	pool   *Pool
+	index  int
+	client Client
+	// address is the remote address of the client.
+	address netip.AddrPort
+	entry   Entry
+	// carrier connects the session to its server. It is nil unless the phase is greeting or live.
+	carrier carrier
+	// frames decodes the output of the server that last served the session. It keeps that server's latest checkpoint
+	// (progress report), session state and ticket (the secret needed to recover the session).
+	frames keep.Decoder
+
+	requests requests
+	replies  replies
+	anchors  anchors
+	exit     exit
+	// search is nil unless the session is looking for a server.
+	search *search
+	// farewell is nil unless the session is live and waiting for a former primary to hand it over.
+	farewell *farewell
+
+	phase phase
+	// paused is set while the client is not read because the request buffer is full.
+	paused   bool
+	loggedIn bool
+	// wasIdle says that all requests were answered (keep.Idle) at the last checkpoint before any hand-over. It selects the
+	// queue in which the session waits to be moved to a new primary.
+	wasIdle bool
+	// isCounted is set once a server has accepted the session, which from then on counts in Sessions.
+	isCounted bool
+	// isTimed is set while the session is in Pool.timed.
+	isTimed bool
+}
+
+// phase is the state of a session. The package comment lists the transitions.
+type phase uint8
+
+const (
+	resting  phase = iota // The session has no server, and retries at search.due.
+	queued                // The session has no server, and waits for its turn in the mover's queue.
+	greeting              // The session has a carrier, and the handshake is under way.
+	live                  // The session forwards requests and replies.
+	closing               // The client gets the replies that are left, and nothing more is forwarded.
+	closed
+)
+
+// carrier connects a session to one server: it is a stream of a shared link, or a dedicated connection. It reports back
+// by calling the session's receive, serverClosed and serverLost.
+type carrier interface {
+	// advance sends the session's pending bytes, and accepts more replies from the server if the client keeps up.
+	advance()
+	// leave closes the carrier, which then makes no more calls to the session.
+	leave()
+	// release tells the server that it can drop its crash-recovery records of the session that the ticket identifies.
+	release(keep.Ticket)
+	// distrust keeps new sessions off the multiplexed connection that this carrier uses, after a handshake on that
+	// connection has timed out.
+	distrust()
+	// progress returns when the server last sent anything, and when it last made progress on a backlog of replies.
+	progress() progressMeter
+	// window returns the flow-control window for a logged-in client: how many bytes of replies may be buffered for it.
+	window() int
+}
+
+// Serve implements Owner.
+func (s *Session) Serve(readable bool) {
+	if s.farewell != nil && !readable {
+		s.farewell.stuckSince = 0
+	}
+	switch {
+	case !readable || s.requests.ended:
+	case s.wantsInput():
+		s.readClient()
+	default:
+		s.paused = true
+		if s.phase != live || s.farewell != nil {
+			s.client.WidenWindow()
+		}
+	}
+	s.advance()
+}
+
+// wantsInput reports whether to read from the client. Not reading applies backpressure, as a busy server would.
+func (s *Session) wantsInput() bool {
+	limit := aheadMax
+	if s.loggedIn && (s.search != nil || s.farewell != nil) && s.pool.readAhead <= readAheadMax {
+		limit = DetachedAheadMax
+	}
+	return s.phase == closing || s.requests.Unread() < limit || s.farewell.mustHoldRequests()
+}
+
+func (s *Session) readClient() {
+	limit := strangerMax
+	if s.loggedIn {
+		limit = ReadMax
+	}
+	b, err := s.client.Read(limit)
+	switch {
+	case err != nil:
+		if !errors.Is(err, io.EOF) {
+			s.client.Fail()
+		}
+		s.requests.ended = true // A client that closes only its sending side still gets its replies.
+	case len(b) > 0 && s.phase != closing:
+		isFirst := s.requests.Unread() == 0
+		s.requests.Push(&s.pool.blocks, b)
+		if isFirst && s.search != nil && s.isCounted {
+			s.search.hurry()
+		}
+	}
+}
+
+// hasUnsent reports whether appendNext would append any bytes.
+func (s *Session) hasUnsent() bool {
+	if s.phase == greeting {
+		return len(s.search.unsent) > 0
+	}
+	return s.requests.sendable() > 0 && s.farewell == nil
+}
+
+// appendNext appends up to limit bytes for the server, and counts them as sent.
+func (s *Session) appendNext(b []byte, limit int) []byte {
+	switch {
+	case !s.hasUnsent():
+		return b
+	case s.phase == greeting:
+		return s.search.appendNext(b, limit)
+	}
+	return s.requests.send(&s.pool.blocks, b, limit, s.carriedMax())
+}
+
+// carriedMax returns how many bytes the session may buffer so that it can move to another server. The limit applies to
+// requests and to replies separately.
+func (s *Session) carriedMax() int {
+	switch {
+	case s.frames.Raw:
+		return 0
+	case s.loggedIn:
+		return keep.CarriedMax
+	}
+	return strangerMax
+}
+
+// takeEnd reports whether to tell the server now that the client's input has ended. It returns true once per server,
+// after the last request has been sent.
+func (s *Session) takeEnd() bool {
+	due := s.requests.ended && !s.requests.endIsSent && s.phase == live && s.farewell == nil && s.requests.Unread() == 0
+	s.requests.endIsSent = s.requests.endIsSent || due
+	return due
+}
+
+// receive handles bytes from the server. It may overwrite b.
+func (s *Session) receive(b []byte) {
+	if s.phase == greeting {
+		b = s.search.takeAnswer(b)
+	}
+	if s.phase == live && len(b) > 0 {
+		s.forward(b)
+	}
+	s.advance()
+}
+
+// forward decodes a piece of the server's framed output, passes its replies to the client, and acts on any checkpoint.
+func (s *Session) forward(piece []byte) {
+	ticket := s.frames.Ticket
+	replies, err := s.frames.Decode(piece)
+	if s.frames.Ticket != ticket {
+		s.release(ticket)
+	}
+	s.replies.deliver(replies)
+	if err != nil {
+		s.exit.finish()
+		return
+	}
+	s.followCheckpoint()
+}
+
+func (s *Session) followCheckpoint() {
+	point := &s.frames.Checkpoint
+	if point.Taken > s.requests.sent {
+		s.exit.finish()
+		return
+	}
+	s.loggedIn = s.loggedIn || point.Flags.Has(keep.LoggedIn)
+	s.requests.follow(&s.pool.blocks, point)
+	if s.anchors.follow(&s.frames, s.pool.Now) {
+		s.pool.keepTime(s)
+	}
+	if point.Flags.Has(keep.Moved) || s.frames.Lost {
+		s.move()
+	} else {
+		s.wasIdle = point.Flags.Has(keep.Idle)
+	}
+}
+
+// release tells the servers to drop their records of which requests have run (receipts) for the session identified by
+// ticket. A zero ticket is ignored.
+func (s *Session) release(ticket keep.Ticket) {
+	if ticket != (keep.Ticket{}) && s.carrier != nil {
+		s.carrier.release(ticket)
+	}
+}
+
+// isAtRest reports whether the server's last checkpoint (progress report) shows that it has consumed every request
+// sent, and has any of flags set.
+func (s *Session) isAtRest(flags keep.Flags) bool {
+	point := s.frames.Checkpoint
+	return point.Flags.Has(flags) && (s.phase != live || point.Taken == s.requests.sent)
+}
+
+// advance runs after every event. It sends what can be sent, ends the session if it is over, and updates what is
+// watched on the client's socket.
+func (s *Session) advance() {
+	if s.phase < closing && s.exit.isOver() {
+		s.exit.finish()
+	}
+	if s.carrier != nil {
+		s.carrier.advance()
+	}
+	if s.phase == closing {
+		s.exit.linger()
+	}
+	s.requests.account(s.pool)
+	s.replies.account()
+	if s.phase == closed {
+		return
+	}
+	if s.client.HasFailed() {
+		s.exit.closeWithin(s.pool.Timeouts.Wait) // The server may never consume the dead client's last requests.
+	}
+	s.paused = s.paused && !s.wantsInput()
+	s.client.Watch(!s.requests.ended && !s.paused)
+}
+
+// tick enforces the session's deadlines, and reports whether any is still pending.
+func (s *Session) tick() bool {
+	switch now := s.pool.Now; {
+	case s.phase == closed:
+		return false
+	case s.exit.closesAt != 0 && now >= s.exit.closesAt:
+		s.exit.close()
+		return false
+	case s.search != nil:
+		s.search.tick()
+	case s.farewell != nil:
+		s.farewell.tick()
+	}
+	if s.exit.leavesAt != 0 && s.phase < closing {
+		s.pool.drain.tick(s)
+	}
+	s.advance()
+	return s.search != nil || s.farewell != nil || s.exit.closesAt != 0 || s.exit.leavesAt != 0 ||
+		s.anchors.confirmAt != 0
+}

@@ -1,0 +1,61 @@
+package core
+
+import (
+	"valkey/frontend/keep"
+	"valkey/frontend/mux"
+)
+
+// stream carries one session's traffic on a connection that many sessions share.
+type stream struct {
+	account mux.Stream
+	link    *Link
+	session *Session
+}
+
+// AppendNext implements mux.Source.
+func (t *stream) AppendNext(b []byte, limit int) []byte { return t.session.appendNext(b, limit) }
+
+// Served implements mux.Source.
+func (t *stream) Served() { t.session.advance() }
+
+func (t *stream) advance() {
+	s, k := t.session, t.link
+	hasNews := k.outbox.Replenish(&t.account, s.replies.backlog(), s.replies.window())
+	sends := s.hasUnsent() && !t.account.Stalled()
+	if s.phase == live && s.anchors.confirm(&s.frames.Checkpoint, s.pool.Now, sends || hasNews) {
+		k.outbox.Confirm(&t.account, s.anchors.count)
+		hasNews = true
+	}
+	switch {
+	case sends:
+		k.outbox.Schedule(&t.account, s.requests.Unread())
+	case s.takeEnd():
+		k.outbox.End(&t.account)
+	case !hasNews:
+		return
+	}
+	k.pool.links.queue(k)
+}
+
+func (t *stream) release(ticket keep.Ticket) {
+	t.link.outbox.Note(ticket)
+	t.link.pool.links.queue(t.link)
+}
+
+func (t *stream) leave() {
+	if k := t.link; k.streams[t.account.ID()] != nil {
+		k.outbox.Close(&t.account)
+		t.forget()
+	}
+}
+
+// forget removes the stream from its link, without telling the server.
+func (t *stream) forget() {
+	t.account.Forget()
+	delete(t.link.streams, t.account.ID())
+	t.link.pool.links.queue(t.link)
+}
+
+func (t *stream) distrust()               { t.link.retire() }
+func (t *stream) progress() progressMeter { return t.link.meter }
+func (t *stream) window() int             { return t.link.window }

@@ -1,0 +1,79 @@
+package front
+
+import (
+	"net/netip"
+
+	"valkey/sentinel/front/core"
+)
+
+// poolShell implements core.Shell for a loop's pool.
+type poolShell struct {
+	loop *loop
+	// turn rotates through the link numbers, to assign sessions to links round-robin.
+	turn int
+}
+
+func (s *poolShell) TakesLinks() bool { return s.loop.route.takesLinks() }
+
+// NextLinkNumber rotates through just enough numbers that the front port's loops together reach every event loop of the
+// server.
+func (s *poolShell) NextLinkNumber() uint32 {
+	d := s.loop.dispatcher
+	each := (int(d.serverLoops.Load()) + len(d.loops) - 1) / len(d.loops)
+	s.turn = (s.turn + 1) % max(each, 1)
+	return d.firstNumber + uint32(s.loop.index+s.turn*len(d.loops))
+}
+
+func (s *poolShell) DialLink(k *core.Link, from core.Entry, number uint32) {
+	d, via := s.loop.dispatcher, s.loop.route
+	s.connect(k, func() (*wire, error) { return d.dialLink(via, from, number, dialMax) }, func(w *wire) { k.Connected(w) })
+}
+
+func (s *poolShell) DialOwn(o *core.OwnLink, from core.Entry) {
+	d, via := s.loop.dispatcher, s.loop.route
+	s.connect(o, func() (*wire, error) { return d.dialWire(via, from, dialMax, nil) }, func(w *wire) { o.Connected(w) })
+}
+
+// serverLink is a core.Link or a core.OwnLink.
+type serverLink interface {
+	core.Owner
+	Fail(why error)
+}
+
+// connect runs dial on a new goroutine, which ends with the route at the latest. The loop then calls connected or
+// k.Fail.
+func (s *poolShell) connect(k serverLink, dial func() (*wire, error), connected func(*wire)) {
+	l, d := s.loop, s.loop.dispatcher
+	if d.ctx.Err() != nil { // The loop is closing its sessions.
+		return
+	}
+	d.port.running.Go(func() {
+		w, err := dial()
+		if err != nil {
+			l.post(d.ctx, func() { k.Fail(err) })
+			return
+		}
+		adopt := func() {
+			l.add(w, k)
+			connected(w)
+		}
+		if !l.post(d.ctx, adopt) {
+			w.Close()
+		}
+	})
+}
+
+func (s *poolShell) DoubtSupport() { s.loop.route.support.Store(nil) }
+
+func (s *poolShell) Count(m core.Metric, delta int64) {
+	s.loop.dispatcher.port.stats.pools[m].Add(delta)
+}
+
+func (s *poolShell) Refusal(client netip.AddrPort, why error) []byte {
+	return s.loop.dispatcher.port.refusal(client.String(), why)
+}
+
+func (s *poolShell) Abandoned(client netip.AddrPort, why error) {
+	s.loop.dispatcher.port.refusals.Warn().Stringer("client", client).Err(why).
+		Msg("A session cannot continue; further ones may not be logged")
+}
