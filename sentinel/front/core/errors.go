@@ -20,7 +20,7 @@ var (
 	errSilent   = errors.New("the server does not answer")
 	errTooLarge = errors.New("its server is lost, and its requests or replies are more than it can carry")
 	errNoAnchor = errors.New("its server is lost, and it has state that cannot move, such as MONITOR or keyspace events")
-	errSuspect  = errors.New("a request has been outstanding in two crashes, and may be their cause")
+	ErrSuspect  = errors.New("a request has been outstanding in two crashes, and may be their cause")
 	errStuck    = errors.New("the client reads no reply, and sends more than a session can carry to the next primary")
 )
 

@@ -171,11 +171,13 @@ func (q *search) arrive(replies []byte) {
 	s.phase, s.search = live, nil
 	s.frames, s.anchors = q.frames, anchors{}
 	r := q.recovery
-	isSuspect := r != nil && s.requests.strike(r.outstanding) > q.outcome.Ran
+	// A server that is still in the same tenure has not crashed: only the link to it has failed.
+	hasCrashed := r != nil && r.question.Point.Tenure != s.frames.Checkpoint.Point.Tenure
+	isSuspect := hasCrashed && s.requests.strike(r.outstanding) > q.outcome.Ran
 	s.requests.skip(&p.blocks, q.outcome.Ran)
 	s.replies.deliver(replies)
 	if isSuspect {
-		s.exit.abandon(errSuspect)
+		s.exit.abandon(ErrSuspect)
 		return
 	}
 	if r != nil && !r.question.Idle {
