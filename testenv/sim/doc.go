@@ -303,7 +303,7 @@
 //	                  checkpoint and the current primary
 //	past-limit        stays-open: the session's trail keeps too little output, or 16 primaries have followed
 //	receipts-expired  stays-open: a receipt has expired that is not older than the session's anchor
-//	two-crashes       stays-open: one request was outstanding during the deaths of two server processes
+//	two-crashes       stays-open: one request was outstanding when each of two primaries was lost
 //
 // # Situations
 //

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"valkey/server/sessions/receipts"
+	"valkey/frontend/keep"
 )
 
 // The clients of kept sessions, and their checks. The checks know what each server has executed on which data, and
@@ -67,7 +67,7 @@ type request struct {
 	index int
 	// setting is the session setting that the request must run with.
 	setting int
-	// crashes counts the server processes that have died while holding the session since the request was sent.
+	// crashes counts the primaries that the session has lost without a hand-over since the request was sent.
 	crashes int
 }
 
@@ -88,6 +88,20 @@ type keptClient struct {
 	// saw is the latest write, by any client, that this client's replies have shown.
 	saw        *run
 	answeredAt time.Duration
+
+	// footings has the truth about each anchor that a server has sent to the client's session.
+	footings map[anchorID]footing
+	// askedWith is the ticket of the session's last recovery, and crashedWith that of the last one after a crash.
+	askedWith, crashedWith keep.Ticket
+	// excuse is the exemption, if any, under which the session has been refused since its last reply.
+	excuse exemption
+}
+
+// anchorID tells a session's anchors apart.
+type anchorID struct {
+	ticket        keep.Ticket
+	point         keep.Point
+	taken, output uint64
 }
 
 // pipelineMax is the most requests that a client sends at once. It may send more before the last few are answered.
@@ -172,6 +186,7 @@ func (c *keptClient) judge(number int) (why string) {
 		c.saw = r.before
 	}
 	c.answeredAt = c.k.f.Now
+	c.excuse = noExemption
 	c.k.seen[replyChecked]++
 	return ""
 }
@@ -186,8 +201,12 @@ func (c *keptClient) ownWrite(r *run) *run {
 	return nil
 }
 
-// crashed records that the server process that held the session has died.
-func (c *keptClient) crashed() {
+// crashed records that the session has lost the primary that gave it ticket.
+func (c *keptClient) crashed(ticket keep.Ticket) {
+	if ticket == c.crashedWith {
+		return
+	}
+	c.crashedWith = ticket
 	for i := range c.pending {
 		c.pending[i].crashes++
 	}
@@ -195,15 +214,14 @@ func (c *keptClient) crashed() {
 
 // closed is called when the front port closes the client's connection. That fails the stays-open check, unless excuse
 // is an exemption that allows it.
-func (c *keptClient) closed(excuse exemption) {
-	c.k.f.Logf("client %d is closed: %s", c.id, excuse)
+func (c *keptClient) closed() {
+	c.k.f.Logf("client %d is closed: %s", c.id, c.excuse)
 	c.k.seen[sessionClosed]++
-	c.k.f.check.failUnless(staysOpen, excuse, "client %d is closed", c.id)
+	c.k.f.check.failUnless(staysOpen, c.excuse, "client %d is closed", c.id)
 }
 
 // footing records the true state when a server sent a checkpoint: its tenure (its period as the primary), and the last
-// committed command. It travels with the checkpoint for the checker's use; the modelled product does not base decisions
-// on it.
+// committed command. Only the checker uses it.
 type footing struct {
 	tenure    uint64
 	committed *effect
@@ -254,25 +272,28 @@ func (h *host) excuse(at footing) exemption {
 	return noExemption
 }
 
-// classify returns the kinds of session recovery that the lookup result found represents. They are counted only if the
-// result reaches the client. inPlace means that this server still had the session.
-func (h *host) classify(conn *keptConn, found receipts.Finding, inPlace bool) (kinds []sessionEvent) {
-	g, tenures := &conn.greeting, h.line.tenures
+// classify returns the kinds of recovery that conn.found represents. inPlace means that this server still had the
+// session.
+func (h *host) classify(conn *keptConn, inPlace bool) (kinds []sessionEvent) {
+	q, tenures := conn.terms.Recovery, h.line.tenures
 	note := func(kind sessionEvent, applies bool) {
 		if applies {
 			kinds = append(kinds, kind)
 		}
 	}
-	passed := len(tenures) - 1 - slices.IndexFunc(tenures, func(t followed) bool { return t.id == g.footing.tenure })
-	ran, outstanding := int(found.Ran), len(g.input)
+	passed := len(tenures) - 1 - slices.IndexFunc(tenures, func(t followed) bool { return t.id == conn.footing().tenure })
+	if passed > 0 {
+		conn.client.crashed(q.Ticket)
+	}
+	ran, outstanding := conn.found.Ran, conn.terms.Sent
 	note(recoveredUnrun, passed > 0 && ran == 0 && outstanding > 0)
 	note(recoveredPartly, passed > 0 && ran > 0 && ran < outstanding)
 	note(recoveredWholly, passed > 0 && ran > 0 && ran == outstanding)
-	note(recoveredBlocked, passed > 0 && ran == 0 && g.recovery.Waiting > 0)
-	note(recoveredPopped, passed > 0 && ran > 0 && g.recovery.Waiting > 0)
+	note(recoveredBlocked, passed > 0 && ran == 0 && q.Waiting > 0)
+	note(recoveredPopped, passed > 0 && ran > 0 && q.Waiting > 0)
 	note(recoveredInPlace, inPlace && ran > 0)
 	note(recoveredLater, passed > 1 && ran > 0)
-	note(recoveredAgain, conn.port.answers > 0 && ran > 0)
-	conn.port.answers++
+	note(recoveredAgain, conn.client.askedWith == q.Ticket && ran > 0)
+	conn.client.askedWith = q.Ticket
 	return kinds
 }

@@ -7,10 +7,11 @@ import (
 )
 
 // This file simulates kept sessions in a strict fleet: client connections that a front port (a proxy) carries across
-// failovers. See docs/adr/0025-receipts.md; package server/sessions defines the terms. The pure parts (trails, receipt
-// tables, messages and decoders) are the real code. The I/O code around them is modelled: the front port in
-// sessionfront.go, the primary in sessionserver.go, and the delivery of receipts to replicas in sessiontable.go.
-// sessioncheck.go has the clients, which check their replies.
+// failovers. See docs/adr/0025-receipts.md; package server/sessions defines the terms. The front port's sessions and
+// links are the real code, and so are the servers' trails, receipt tables and codecs. The rest is modelled: the front
+// port's event loop in sessionport.go, TCP in sessionflow.go, the primary in sessionlink.go, sessionarrival.go and
+// sessionserver.go, and the delivery of receipts to replicas in sessiontable.go. sessioncheck.go has the clients, which
+// check their replies.
 
 // keptSessions simulates the front ports and kept sessions of a fleet with Shape.Kept. In other fleets the pointer is
 // nil, and its hook methods do nothing.
@@ -19,8 +20,10 @@ type keptSessions struct {
 	ports []*frontPort
 	hosts map[*strictProcess]*host
 
-	// clients counts the clients that have connected.
-	clients int
+	// clients lists, by id, all that have ever connected.
+	clients []*keptClient
+	// handOvers has the last committed command at each hand-over of a session.
+	handOvers []*effect
 	// runs lists every execution of a request. A reply is an index into it.
 	runs []*run
 	// written holds, by session ticket (a session's secret id), the replication offset at which the session's last write
@@ -62,9 +65,9 @@ const (
 	replyChecked      sessionEvent = "replies"
 )
 
-// frontPorts is the number of front ports in a fleet, each with one client at a time. Only the last port's client sends
-// blocking pops.
-const frontPorts = 4
+// frontPorts is the number of front ports in a fleet. Each has one client at a time. The last has a second one, which
+// shares its link and sends blocking pops.
+const frontPorts = 3
 
 func newKeptSessions(f *Fleet) *keptSessions {
 	k := &keptSessions{
@@ -75,8 +78,11 @@ func newKeptSessions(f *Fleet) *keptSessions {
 		k.haste = 100
 	}
 	for i := range frontPorts {
-		p := &frontPort{k: k, sentinel: f.Nodes[i%len(f.Nodes)], pops: i == frontPorts-1}
-		p.accept()
+		p := newFrontPort(k, f.Nodes[i%len(f.Nodes)])
+		p.clients = append(p.clients, p.accept(false))
+		if i == frontPorts-1 {
+			p.clients = append(p.clients, p.accept(true))
+		}
 		k.ports = append(k.ports, p)
 	}
 	return k
@@ -135,9 +141,11 @@ func (k *keptSessions) mustFlow() {
 	k.calm, k.resting = true, false
 	since := k.f.Now
 	for _, p := range k.ports {
-		flows := func() bool { return p.client.answeredAt > since || k.host(k.f.check.promises.writer).older }
-		if !k.f.Until(within, flows) {
-			k.f.check.fail(staysOpen, "client %d gets no reply within %v, although writes flow", p.client.id, within)
+		for i := range p.clients {
+			flows := func() bool { return p.clients[i].client.answeredAt > since || k.host(k.f.check.promises.writer).older }
+			if !k.f.Until(within, flows) {
+				k.f.check.fail(staysOpen, "client %d gets no reply within %v, although writes flow", p.clients[i].client.id, within)
+			}
 		}
 	}
 }

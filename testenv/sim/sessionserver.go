@@ -2,10 +2,9 @@ package sim
 
 import (
 	"bytes"
-	"encoding/binary"
+	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 
 	"valkey/frontend/keep"
 	"valkey/frontend/resp"
@@ -29,6 +28,7 @@ type host struct {
 	published int64
 	feed      feed
 
+	links    []*hostLink
 	arrivals []*keptConn
 	sessions []*covered
 }
@@ -80,34 +80,29 @@ func (h *host) committed() int64 {
 func (h *host) moment() {
 	s, f := h.s, h.k.f
 	h.published = s.history.Offset()
+	for _, l := range h.links {
+		l.read()
+	}
+	h.links = slices.DeleteFunc(h.links, func(l *hostLink) bool { return l.hasEnded })
 	switch {
 	case s.primary != "":
-		h.refuseArrivals()
+		h.arrivals = slices.DeleteFunc(h.arrivals, h.turnAway)
 		if h.isFed() && len(h.feed.queue) > 0 && f.Net.both(s.addr(), s.primary) {
 			h.deliver(h.k.some(len(h.feed.queue)))
 		}
 	case h.older || s.minSync == 0:
 		h.leaveStrictMode()
-		h.refuseArrivals()
+		h.arrivals = slices.DeleteFunc(h.arrivals, h.turnAway)
 	default:
 		h.batch()
 	}
-}
-
-// refuseArrivals turns away new connections on a server that keeps no receipts (records of which session requests have
-// run). A primary refuses to recover a session with keep.ErrUnproven, which closes that session.
-func (h *host) refuseArrivals() {
-	for _, c := range h.arrivals {
-		c.refusal = keep.ErrNotPrimary
-		if h.s.primary == "" && c.greeting.recovery != nil {
-			c.refusal, c.excuse = keep.ErrUnproven, h.excuse(c.greeting.footing)
-		}
+	for _, l := range h.links {
+		l.flush()
 	}
-	h.arrivals = nil
 }
 
 // leaveStrictMode stops recording which session requests have run (receipts). Requests that have already arrived still
-// run, unrecorded, and then the connections close.
+// run, unrecorded, and then the sessions are given up.
 func (h *host) leaveStrictMode() {
 	if !h.table.Active() {
 		return
@@ -122,11 +117,15 @@ func (h *host) leaveStrictMode() {
 	h.endSessions()
 }
 
+// endSessions reports all sessions as lost, and refuses those that are arriving.
 func (h *host) endSessions() {
 	for _, c := range h.sessions {
-		c.conn.closed = true
+		c.conn.down = keep.AppendHeader(c.conn.down, keep.KindLost, 0)
 	}
-	h.sessions = nil
+	for _, c := range h.arrivals {
+		c.refuse(keep.ErrNotPrimary, noExemption)
+	}
+	h.sessions, h.arrivals = nil, nil
 }
 
 // batch runs one event loop iteration of a strict primary: it reads requests, executes them, sends the replicas the
@@ -168,11 +167,10 @@ func (h *host) keeps(key receipts.Key) bool {
 // receive takes what has arrived from a front port.
 func (h *host) receive(c *covered) {
 	conn := c.conn
-	if !conn.port.reaches(h.s) || conn.abandoned && !h.k.f.Chance(10) {
+	if conn.abandoned && !h.k.f.Chance(10) {
 		return
 	}
-	n := h.k.some(len(conn.up))
-	c.input, conn.up = append(c.input, conn.up[:n]...), conn.up[n:]
+	c.input, conn.up = append(c.input, conn.up...), nil
 	if !h.k.f.Chance(3) {
 		return
 	}
@@ -180,70 +178,12 @@ func (h *host) receive(c *covered) {
 	if c.trail.IsSettled() && h.k.f.Chance(2) {
 		c.trail.Forget(&h.message)
 	}
-	if conn.released != (keep.Ticket{}) {
-		h.message.Forget(receipts.Key(conn.released))
-		conn.released = keep.Ticket{}
-	}
-}
 
-// admit answers the greeting of a new connection by accepting or refusing its session. It reports false if the
-// connection has to wait.
-func (h *host) admit(conn *keptConn) bool {
-	if !h.table.Active() {
-		h.activate()
-	}
-	if _, ok := h.table.Point(h.committed()); !ok {
-		return false
-	}
-	g, offset := &conn.greeting, h.s.history.Offset()
-	var found receipts.Finding
-	if g.recovery != nil {
-		var proven bool
-		if found, proven = h.recover(conn); !proven {
-			conn.refusal, conn.excuse = keep.ErrUnproven, h.excuse(g.footing)
-			return true
-		}
-	} else if !h.s.last.has(g.footing.committed) {
-		// Resuming after a hand-over involves no proof that the data is complete, so without this refusal the client would
-		// see the loss.
-		conn.refusal, conn.excuse = keep.ErrClosed, pointLacking
-		return true
-	}
-	c := &covered{conn: conn, limit: keep.CarriedMax, moved: true}
-	if !h.k.unlimited && h.k.f.Chance(20) {
-		c.limit = limitedOutput
-	}
-	binary.BigEndian.PutUint64(c.ticket[:], h.k.f.Rand.Uint64())
-	c.trail = receipts.NewTrail(receipts.Key(c.ticket), offset)
-	state := g.state
-	if found.State != nil {
-		state = found.State
-	}
-	client, setting, _ := strings.Cut(string(state), " ")
-	c.client = atoi(client)
-	c.choose(atoi(setting))
-	c.reply(found.Replies, found.Offset)
-	conn.outcome.Ran = found.Ran
-	conn.down = keep.AppendFrame(conn.down, keep.KindTicket, c.ticket[:])
-	h.sessions = append(h.sessions, c)
-	return true
-}
-
-// recover ends the session's earlier instance on this server, if any, and looks up which of its requests have run. It
-// first adds the pending receipts (records of executed requests) to the table, since the session may have run in the
-// current batch.
-func (h *host) recover(conn *keptConn) (found receipts.Finding, proven bool) {
-	q, before := conn.greeting.recovery, len(h.sessions)
-	h.sessions = slices.DeleteFunc(h.sessions, func(c *covered) bool { return c.ticket == q.Ticket })
-	h.publish(false)
-	found, proven = h.table.Find(receipts.Key(q.Ticket), q, h.s.history.Offset())
-	conn.events = h.classify(conn, found, len(h.sessions) < before)
-	return found, proven
 }
 
 // choose changes the session's setting, and with it the state that is handed to the next primary.
 func (c *covered) choose(setting int) {
-	script := sessionState(c.client, setting)
+	script := fmt.Appendf(nil, stateFormat, c.client, setting, -1)
 	c.setting, c.state = setting, &receipts.State{Script: script, Sealed: script}
 }
 
@@ -349,10 +289,10 @@ func (h *host) checkpoint(c *covered, checkpoint keep.Checkpoint, cut receipts.C
 		conn.down = keep.AppendFrame(conn.down, keep.KindWaiting, cut.Waiting)
 	}
 	conn.down = checkpoint.Append(conn.down)
-	conn.footings = append(conn.footings, footing{
+	conn.client.footings[anchorID{c.ticket, checkpoint.Point, checkpoint.Taken, checkpoint.Output}] = footing{
 		tenure: h.line.tenures[len(h.line.tenures)-1].id, committed: h.s.last.upTo(min(h.committed(), cut.Offset)),
 		limited: c.limit == limitedOutput,
-	})
+	}
 }
 
 // demoted is called just before s becomes a replica. It hands over the sessions that have nothing uncommitted, and
@@ -364,10 +304,12 @@ func (k *keptSessions) demoted(s *server) {
 	h := k.host(s)
 	for _, c := range h.sessions {
 		if len(c.holds) > 0 || c.trail.Mark() > h.committed() {
-			c.conn.down = keep.AppendHeader(c.conn.down, keep.KindLost, 0)
+			k.seen[sessionGivenUp]++
 			continue
 		}
 		c.trail.DropCuts()
+		c.state = &receipts.State{Script: fmt.Appendf(nil, stateFormat, c.client, c.setting, len(k.handOvers))}
+		k.handOvers = append(k.handOvers, s.last.upTo(h.committed()))
 		h.checkpoint(c, keep.Checkpoint{Taken: c.taken, Flags: keep.Moved},
 			receipts.Cut{State: c.state, Waiting: c.blocked, Offset: s.history.Offset()})
 	}

@@ -1,0 +1,108 @@
+package sim
+
+import (
+	"math"
+	"slices"
+
+	"valkey/frontend/mux"
+	"valkey/server/sessions/receipts"
+)
+
+// hostLink is a server's end of a link. It stands in for package netloop around the real frames of package mux.
+type hostLink struct {
+	*linkFlow
+	frames   mux.Decoder
+	outbox   mux.Outbox
+	streams  []*keptConn
+	hasEnded bool
+}
+
+// keptConn is a server's end of a stream.
+type keptConn struct {
+	account mux.Stream
+	client  *keptClient
+	// up is the input that the server has yet to read, and down the output that it has yet to send.
+	up, down  []byte
+	confirmed uint32
+	// abandoned is set once the front port has left the stream. What it sent before may still run.
+	abandoned bool
+
+	arrival
+}
+
+// AppendNext implements mux.Source.
+func (c *keptConn) AppendNext(b []byte, limit int) []byte {
+	return append(b, shift(&c.down, min(limit, len(c.down)))...)
+}
+
+// Served implements mux.Source.
+func (c *keptConn) Served() {}
+
+// read dispatches the frames that arrive in this tick.
+func (l *hostLink) read() {
+	l.isAccepted = true
+	if !l.port.reaches(l.to) {
+		return
+	}
+	for piece := l.arriving(&l.up, math.MaxInt); len(piece) > 0; {
+		frame, rest, err := l.frames.Next(piece)
+		if frame != nil {
+			err = l.take(frame)
+		}
+		if err != nil {
+			l.host.k.f.check.fail(staysOpen, "%s: %v", l.to.addr(), err)
+		}
+		piece = rest
+	}
+	if l.frontHasClosed && len(l.up) == 0 {
+		l.end()
+	}
+}
+
+func (l *hostLink) take(f *mux.Frame) error {
+	h := l.host
+	i := slices.IndexFunc(l.streams, func(c *keptConn) bool { return c.account.ID() == f.Stream })
+	switch {
+	case f.Kind == mux.KindOpen:
+		c := &keptConn{client: h.k.clients[f.Origin().Port()]}
+		c.account = mux.NewStream(f.Stream, c)
+		l.streams, h.arrivals = append(l.streams, c), append(h.arrivals, c)
+	case f.Kind == mux.KindNote:
+		if h.s.primary == "" && h.table.Active() {
+			h.message.Forget(receipts.Key(f.Bytes))
+		}
+	case i < 0:
+		return mux.ErrFrame
+	case f.Kind == mux.KindData:
+		l.streams[i].up = append(l.streams[i].up, f.Bytes...)
+		return l.streams[i].account.Receive(len(f.Bytes))
+	case f.Kind == mux.KindConfirm:
+		l.streams[i].confirmed = f.Value
+	case f.Kind == mux.KindCredit:
+		return l.outbox.Credit(&l.streams[i].account, f.Value)
+	case f.Kind == mux.KindClose:
+		l.streams[i].abandoned = true
+		l.streams = slices.Delete(l.streams, i, i+1)
+	}
+	return nil
+}
+
+// flush sends the streams' output.
+func (l *hostLink) flush() {
+	for _, c := range l.streams {
+		l.outbox.Replenish(&c.account, len(c.up), mux.InitialWindow)
+		if len(c.down) > 0 {
+			l.outbox.Schedule(&c.account, len(c.down))
+		}
+	}
+	batch := l.outbox.Next(math.MaxInt32)
+	l.down = append(l.down, batch...)
+	l.outbox.Sent(len(batch))
+}
+
+func (l *hostLink) end() {
+	l.hasEnded = true
+	for _, c := range l.streams {
+		c.abandoned = true
+	}
+}
