@@ -29,3 +29,39 @@ func LimitUnsent(fd int32, bytes int) {
 	// A failure only leaves the socket's queue longer.
 	_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, bytes)
 }
+
+// Unacknowledged returns for how long a TCP connection has been repeating a packet without any answer, and whether it
+// has undelivered bytes at all. A peer that merely does not read still answers. TCP_USER_TIMEOUT would count that too.
+func Unacknowledged(fd int32) (silence time.Duration, isPending bool) {
+	info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO)
+	if err != nil || info.Unacked == 0 && info.Notsent_bytes == 0 {
+		return 0, false
+	}
+	return silenceOf(info), true
+}
+
+// lostProbes is how many probes of a closed window must be unanswered in a row. The last may be on its way, and Linux
+// answers only one in half a second.
+const lostProbes = 3
+
+func silenceOf(info *unix.TCPInfo) time.Duration {
+	sinceHeard := time.Duration(min(info.Last_ack_recv, info.Last_data_recv)) * time.Millisecond
+	sinceSent := time.Duration(info.Last_data_sent) * time.Millisecond
+	timeout := time.Duration(info.Rto) * time.Microsecond
+	firstTimeout := timeout >> info.Backoff
+	switch {
+	case info.Probes >= lostProbes:
+		return sinceHeard
+	case info.Retransmits == 0, sinceHeard <= sinceSent+firstTimeout/2: // The last packet has been answered.
+		return 0
+	case sinceSent < firstTimeout/2: // Its answer may be on the way.
+		return 0
+	}
+	// The connection may have been idle before the first loss. The timeout has doubled with each repetition since.
+	return min(sinceHeard, timeout-firstTimeout+sinceSent)
+}
+
+// DiscardOnClose makes closing a socket discard its undelivered bytes, which could otherwise arrive minutes later.
+func DiscardOnClose(fd int32) {
+	_ = unix.SetsockoptLinger(int(fd), unix.SOL_SOCKET, unix.SO_LINGER, &unix.Linger{Onoff: 1}) // Any socket takes it.
+}
