@@ -10,7 +10,7 @@ const (
 	Resume  = "RESUME"
 	Link    = "LINK"
 	OK      = "+OK\r\n"
-	LinkOK  = "+OK " // followed by the number of the server's event loops and CRLF
+	LinkOK  = "+OK " // see LinkAnswer
 )
 
 // Kind is the first byte of a frame.

@@ -1,7 +1,7 @@
 // Package mux multiplexes many byte streams over one connection, called a link (docs/adr/0023-shared-links.md). It is
 // pure, and both ends use it: a front port, which opens the streams, and a server.
 //
-// A frame is a Kind, a stream ID and a value; the two numbers are 32-bit big-endian. KindOpen, KindData and KindNote
+// A frame is a Kind, a stream ID and a value; the two numbers are 32-bit big-endian. The kinds that have a body
 // are followed by as many bytes as the value says. Stream IDs only increase, so a frame with an unknown ID is for a
 // stream that the receiver has closed, and is dropped.
 //

@@ -6,4 +6,5 @@ import "errors"
 var (
 	ErrFrame  = errors.New("the link has carried a malformed frame")
 	ErrWindow = errors.New("a stream of the link has exceeded its window")
+	ErrSilent = errors.New("the link has fallen silent")
 )

@@ -8,8 +8,8 @@ import (
 // Kind is the first byte of a frame.
 type Kind byte
 
-// The kinds of frames. Only a front port sends KindOpen, KindEnd, KindConfirm and KindNote, and only a server KindAbort
-// and KindRefuse.
+// The kinds of frames. Only a front port sends KindOpen, KindEnd, KindConfirm, KindNote, KindPing and KindDrop, and
+// only a server KindAbort, KindRefuse and KindPong.
 const (
 	KindOpen   Kind = 'O' // opens a stream; the body is its client's address
 	KindData   Kind = 'D' // the next bytes of the stream
@@ -21,6 +21,12 @@ const (
 
 	KindConfirm Kind = 'K' // Value counts the session's recovery checkpoints that the front port has received
 	KindNote    Kind = 'N' // the body is for the server itself; the stream ID is 0
+
+	// These belong to no stream either, and release 0.6.0 knows none of them.
+
+	KindPing Kind = 'P' // the body is a Ping
+	KindPong Kind = 'G' // Value is for how many milliseconds the server has received nothing
+	KindDrop Kind = 'Z' // the body is the name of a link that the front port has given up
 )
 
 // endValue is the Value of a KindEnd frame. Release 0.6.0 also sends 0, on which its servers run the requests that a
@@ -63,7 +69,7 @@ func appendOpen(b []byte, stream uint32, origin netip.AddrPort) []byte {
 // Decoder parses a multiplexed connection's input into frames, from pieces of any size. It allocates nothing.
 type Decoder struct {
 	frame Frame
-	head  [headerBytes + max(originBytes, NoteBytes)]byte
+	head  [headerBytes + max(originBytes, NoteBytes, pingBytes)]byte
 	// have is the number of bytes in head.
 	have int
 	// left is the number of body bytes of the current KindData frame still to come.
@@ -83,7 +89,7 @@ func (d *Decoder) Next(piece []byte) (f *Frame, rest []byte, err error) {
 		if !d.frame.isValid() {
 			return nil, nil, ErrFrame
 		}
-		if d.frame.Kind == KindOpen || d.frame.Kind == KindNote {
+		if d.frame.Kind.hasFixedBody() {
 			end := headerBytes + int(d.frame.Value)
 			if piece, whole = d.collect(piece, end); !whole {
 				return nil, nil, nil
@@ -115,12 +121,22 @@ func (d *Decoder) collect(piece []byte, n int) (rest []byte, whole bool) {
 	return piece[copied:], d.have == n
 }
 
+func (k Kind) hasFixedBody() bool {
+	return k == KindOpen || k == KindNote || k == KindPing || k == KindDrop
+}
+
 func (f *Frame) isValid() bool {
 	switch f.Kind {
 	case KindOpen:
 		return f.Value == originBytes
 	case KindNote:
 		return f.Value == NoteBytes && f.Stream == 0
+	case KindPing:
+		return f.Value == pingBytes && f.Stream == 0
+	case KindDrop:
+		return f.Value == nameBytes && f.Stream == 0
+	case KindPong:
+		return f.Stream == 0
 	case KindConfirm:
 		return true
 	case KindData, KindCredit:

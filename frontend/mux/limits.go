@@ -33,6 +33,11 @@ const (
 
 	// EmptyMax is how long a server keeps a link that has no stream.
 	EmptyMax = 10 * time.Second
+	// SilenceMax is how long a server keeps a link on which pings have stopped, although TCP works. It cannot tell a
+	// stalled front port from a proxy that forwards nothing.
+	SilenceMax = time.Minute
+	// sweepGapMax is the most that the time between two calls of Responder.Sweep counts. The server was busy for the rest.
+	sweepGapMax = 200 * time.Millisecond
 )
 
 // WindowFor returns the flow-control window for a link's round-trip time: one byte per nanosecond, which is enough for

@@ -14,10 +14,11 @@ import (
 // link is a connection from a front port that carries other connections as streams (package mux). Its Conn reads and
 // writes the socket like any other, with outbox as its Source, but the handler never sees it.
 type link struct {
-	conn    *Conn
-	frames  mux.Decoder
-	outbox  mux.Outbox
-	streams map[uint32]*stream
+	conn      *Conn
+	frames    mux.Decoder
+	outbox    mux.Outbox
+	responder mux.Responder
+	streams   map[uint32]*stream
 	// lastID is the ID of the most recently opened stream.
 	lastID uint32
 	// window is the flow-control window of a stream whose client has logged in.
@@ -28,6 +29,8 @@ type link struct {
 	validUntil time.Time
 	// emptySince is the loop time since which the link has had no stream.
 	emptySince time.Duration
+	// usedAt is the value of Loop.sweeps at the last frame for a stream. Pings alone leave a link idle.
+	usedAt uint32
 	// isDue says that the link is in Loop.dueLinks.
 	isDue bool
 }
@@ -90,6 +93,7 @@ func (l *Loop) readLink(k *link) {
 	if l.linkInput == nil {
 		l.linkInput = make([]byte, linkReadMax)
 	}
+	k.responder.Hear() // Part of a TLS record counts too, though it yields no bytes yet.
 	piece := l.linkInput[:l.read(k.conn, l.linkInput)]
 	// A frame can fill the current batch of requests and so make it run. That may close any connection, including this
 	// link.
@@ -105,8 +109,8 @@ func (l *Loop) readLink(k *link) {
 	}
 }
 
-// dropBrokenLink closes a link whose peer has violated the protocol. Any client can do that, so the warning is
-// rate-limited.
+// dropBrokenLink closes a link that is dead, or whose peer has violated the protocol. Any client can cause that, so the
+// warning is rate-limited.
 func (l *Loop) dropBrokenLink(k *link, why error) {
 	if l.now >= l.nextLinkWarning {
 		l.nextLinkWarning = l.now + linkWarningEvery
@@ -120,9 +124,17 @@ func (l *Loop) takeFrame(k *link, f *mux.Frame) error {
 		return l.openStream(k, f)
 	}
 	s := k.streams[f.Stream]
+	if s != nil {
+		k.usedAt = l.sweeps
+	}
 	switch {
-	case f.Stream > k.lastID, f.Kind == mux.KindRefuse, f.Kind == mux.KindAbort:
+	case f.Stream > k.lastID, f.Kind == mux.KindRefuse, f.Kind == mux.KindAbort, f.Kind == mux.KindPong:
 		return mux.ErrFrame
+	case f.Kind == mux.KindPing:
+		k.responder.Answer(&k.outbox, f)
+		l.queueLink(k)
+	case f.Kind == mux.KindDrop:
+		l.dropNamedLink(f.Name())
 	case f.Kind == mux.KindNote:
 		if h, ok := l.server.handler.(NoteHandler); ok {
 			h.Note([mux.NoteBytes]byte(f.Bytes))
@@ -141,6 +153,28 @@ func (l *Loop) takeFrame(k *link, f *mux.Frame) error {
 		l.loseStream(s)
 	}
 	return nil
+}
+
+// dropNamedLink closes a link that its front port has given up, so that the blocked commands on it take no more
+// elements.
+func (l *Loop) dropNamedLink(name uint64) {
+	for _, k := range l.links {
+		if k.responder.HasName(name) && !k.conn.flow.Closed() {
+			l.dropBrokenLink(k, mux.ErrSilent)
+		}
+	}
+}
+
+// watchLink sends the link a pong if one is due, or closes it if it is dead.
+func (l *Loop) watchLink(k *link) {
+	if k.conn.flow.Closed() {
+		return
+	}
+	if unacknowledged, _ := sockets.Unacknowledged(k.conn.fd); k.responder.IsDead(unacknowledged) {
+		l.dropBrokenLink(k, mux.ErrSilent)
+	} else if k.responder.Sweep(&k.outbox, l.now) {
+		l.queueLink(k)
+	}
 }
 
 // queueLink schedules a write to the link for the end of the round, when all of its streams have their replies.
@@ -187,14 +221,15 @@ func (l *Loop) endLink(k *link) {
 	}
 }
 
-// sweepLinks closes the links that have had no stream for mux.EmptyMax, and frees the buffers of idle links.
+// sweepLinks closes the links that are dead or have had no stream for mux.EmptyMax, and frees idle buffers.
 func (l *Loop) sweepLinks() {
 	l.links = slices.DeleteFunc(l.links, func(k *link) bool { return k.conn.flow.Closed() && len(k.streams) == 0 })
 	for _, k := range l.links {
+		l.watchLink(k)
 		if len(k.streams) == 0 && l.now-k.emptySince > mux.EmptyMax {
 			k.conn.CloseNow()
 		}
-		if l.sweeps-k.conn.activeAt > idleSweeps {
+		if l.sweeps-k.usedAt > idleSweeps {
 			k.outbox.Trim()
 		}
 	}

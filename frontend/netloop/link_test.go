@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"strings"
 	"testing"
+	"time"
 
 	"valkey/frontend/mux"
 	"valkey/frontend/resp"
@@ -285,4 +286,27 @@ func (h *quietEcho) Run(r *Round) {
 		}
 	}
 	h.echo.Run(r)
+}
+
+func TestLinkAnswersPingsAndEndsByName(t *testing.T) {
+	h := &echo{}
+	s := start(t, Config{}, h)
+	old, other := dialLink(t, s, 0), dialLink(t, s, 0)
+	old.open(1)
+	var ping mux.Outbox
+	ping.Ping(mux.Ping{Name: 7, Period: time.Hour})
+	old.send(string(ping.Next(mux.InitialWindow)))
+	want := frameOf(mux.KindPong, 0, 0, "")
+	got := make([]byte, len(want))
+	if _, err := io.ReadFull(old.in, got); err != nil || string(got) != want {
+		t.Fatalf("a ping gets %q, %v", got, err)
+	}
+
+	other.send(string(mux.AppendDrop(mux.AppendDrop(nil, 0), 8)))
+	other.open(1)
+	other.ask(1, "ECHO a\r\n", "$1\r\na\r\n")
+	old.ask(1, "ECHO b\r\n", "$1\r\nb\r\n")
+	other.send(string(mux.AppendDrop(nil, 7)))
+	eventually(t, "the named link's stream is closed", func() bool { return h.opened() == 1 })
+	other.ask(1, "ECHO c\r\n", "$1\r\nc\r\n")
 }

@@ -1,7 +1,6 @@
 package sessions
 
 import (
-	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strconv"
@@ -60,7 +59,7 @@ func share(conn *netloop.Conn, cl *session.Client, word []byte) bool {
 	if err != nil || !conn.MayShare() {
 		return false
 	}
-	conn.Send(fmt.Appendf(nil, "%s%d\r\n", keep.LinkOK, conn.Loop().ActiveLoops()))
+	conn.Send(keep.LinkAnswer(uint32(number), conn.Loop().ActiveLoops()))
 	conn.Share(uint32(number))
 	cl.CloseAfter = true
 	return true
