@@ -1,6 +1,7 @@
 package front
 
 import (
+	"context"
 	"net"
 	"net/netip"
 	"syscall"
@@ -25,14 +26,15 @@ func addressOf(a net.Addr) netip.AddrPort {
 // A server trusts connections from a loopback address: in protected mode, and for the commands that are enabled as
 // "local". A remote client must not gain that trust. So if the primary is on loopback, dial uses the address that the
 // client connected to as the source address.
-func dial(r *route, from core.Entry, limit time.Duration) (net.Conn, error) {
+func (f *port) dial(ctx context.Context, r *route, from core.Entry, limit time.Duration) (net.Conn, error) {
 	d := net.Dialer{Timeout: limit, Control: func(_, resolved string, _ syscall.RawConn) error {
 		if resolved == from.Local.String() {
 			return errLoop
 		}
 		return nil
 	}}
-	server, err := d.DialContext(r.ctx, "tcp", r.primary)
+	d.KeepAliveConfig = keepAlive(f.timeouts().Unreachable)
+	server, err := d.DialContext(ctx, "tcp", r.primary)
 	if err != nil {
 		return nil, err
 	}
@@ -45,5 +47,14 @@ func dial(r *route, from core.Entry, limit time.Duration) (net.Conn, error) {
 		return nil, errLocal
 	}
 	d.LocalAddr = net.TCPAddrFromAddrPort(netip.AddrPortFrom(source, 0))
-	return d.DialContext(r.ctx, "tcp", to.String())
+	return d.DialContext(ctx, "tcp", to.String())
+}
+
+// keepAlive makes the kernel end an idle connection whose probes get no answer for about the time unreachable.
+func keepAlive(unreachable time.Duration) net.KeepAliveConfig {
+	const probes = 3
+	return net.KeepAliveConfig{
+		Enable: true, Idle: min(max(unreachable, keepAliveIdleMin), keepAliveIdleMax),
+		Interval: min(max(unreachable/probes, time.Second), time.Minute), Count: probes,
+	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"valkey/sentinel/front/core"
 	"valkey/sentinel/link"
 )
 
@@ -55,6 +56,8 @@ type source struct {
 	asking bool
 	// again requests another round, because a Pub/Sub event has arrived since the current one began.
 	again bool
+	// fleet has the settings that the sentinel has last reported on this connection.
+	fleet core.Fleet
 
 	// before, epoch and refusal collect the replies of the current round: the first address, the config epoch, and the
 	// first error.
@@ -77,9 +80,8 @@ type follower struct {
 	views []view
 	route atomic.Pointer[route]
 
-	// downAfter is the down-after-milliseconds that a sentinel last reported, as a time.Duration. It stays 0 unless
-	// sessions are kept and the fleet is in strict mode.
-	downAfter atomic.Int64
+	// timeouts follow from the options and the sentinels' settings.
+	timeouts atomic.Pointer[core.Timeouts]
 
 	// tlsTrouble is the error from loading the certificate files at the last dial, or "".
 	tlsTrouble      string
@@ -91,6 +93,7 @@ func newFollower(ctx context.Context, o *Options, moved func(old *route)) *follo
 	for _, a := range o.Sentinels {
 		f.sources, f.views = append(f.sources, source{Address: a}), append(f.views, view{trouble: unasked})
 	}
+	f.setTimeouts(core.Fleet{})
 	f.publish(ctx)
 	return f
 }
@@ -257,14 +260,31 @@ func (f *follower) readRecord(s *source, items []string) {
 		return n
 	}
 	s.epoch = number("config-epoch")
-	if !f.options.KeepSessions || number("min-sync-replicas") == 0 {
+	if len(items) == 0 {
 		return
 	}
-	downAfter := time.Duration(min(number("down-after-milliseconds"), math.MaxInt32)) * time.Millisecond
-	f.downAfter.Store(int64(downAfter))
-	if f.options.Wait <= downAfter && !f.hasWarnedOfWait {
+	milliseconds := func(field string) time.Duration {
+		return time.Duration(min(number(field), math.MaxInt32)) * time.Millisecond
+	}
+	s.fleet.IsStrict = number("min-sync-replicas") > 0
+	s.fleet.DownAfter = milliseconds("down-after-milliseconds")
+	s.fleet.RecoverWithin = milliseconds("recover-within-milliseconds")
+	f.setTimeouts(s.fleet)
+}
+
+// setTimeouts derives the timeouts from a sentinel's settings. Where the others differ, the largest value counts, so
+// that the result does not depend on who has answered last.
+func (f *follower) setTimeouts(fleet core.Fleet) {
+	for _, s := range f.sources {
+		fleet.IsStrict = fleet.IsStrict || s.fleet.IsStrict
+		fleet.DownAfter = max(fleet.DownAfter, s.fleet.DownAfter)
+		fleet.RecoverWithin = max(fleet.RecoverWithin, s.fleet.RecoverWithin)
+	}
+	t := fleet.Timeouts(f.options.Wait, f.options.WaitIsSet)
+	f.timeouts.Store(&t)
+	if f.options.KeepSessions && fleet.IsStrict && t.Wait <= fleet.DownAfter && !f.hasWarnedOfWait {
 		f.hasWarnedOfWait = true
-		f.log.Warn().Stringer("wait", f.options.Wait).Stringer("down_after", downAfter).
+		f.log.Warn().Stringer("wait", f.options.Wait).Stringer("down_after", fleet.DownAfter).
 			Msg("A failover may outlast --wait-milliseconds, and fail clients that wait for it. Raise that option")
 	}
 }

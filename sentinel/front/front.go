@@ -40,8 +40,8 @@ type Options struct {
 
 	// Wait is how long a client may wait for a primary before it is turned away.
 	Wait time.Duration
-	// WaitIsSet means that the operator chose Wait. It then also applies to sessions that can survive a crash, which
-	// otherwise may wait longer; see coveredWait.
+	// WaitIsSet means that the operator chose Wait. Otherwise the sentinels' settings may change it; see
+	// core.Fleet.Timeouts.
 	WaitIsSet bool
 	// MaxClients limits the number of clients, including those that are waiting for a primary.
 	MaxClients int
@@ -83,14 +83,7 @@ type port struct {
 	stopping atomic.Bool
 }
 
-// coveredWait returns how long a session that can survive a crash of the primary may wait for a new one. Unless the
-// operator has set Options.Wait, that is long enough for the sentinels to detect the crash and fail over.
-func (f *port) coveredWait() time.Duration {
-	if f.options.WaitIsSet {
-		return f.options.Wait
-	}
-	return max(f.options.Wait, time.Duration(f.follower.downAfter.Load())+failoverAllowance)
-}
+func (f *port) timeouts() *core.Timeouts { return f.follower.timeouts.Load() }
 
 // Serve forwards the clients of the listeners until ctx ends, or until an Order has been carried out. It closes the
 // listeners and all connections.
@@ -105,7 +98,7 @@ func Serve(ctx context.Context, o Options, listeners ...net.Listener) error {
 		}
 	}()
 	for range o.Threads {
-		r, err := newRelay(func() { f.stats.clients.Add(-1) })
+		r, err := newRelay(f)
 		if err != nil {
 			return err
 		}
@@ -174,7 +167,7 @@ func (f *port) accept(ctx context.Context, l net.Listener) {
 			f.stats.clients.Add(-1)
 			f.running.Go(func() { f.turnAway(client, errMaxClients) }) // The goroutine ends within core.LingerMax.
 		default:
-			f.running.Go(func() { f.admit(ctx, client) }) // The goroutine ends within Options.Wait plus core.LingerMax.
+			f.running.Go(func() { f.admit(ctx, client) }) // The goroutine ends within the wait plus core.LingerMax.
 		}
 	}
 }
@@ -189,7 +182,7 @@ func (f *port) admit(ctx context.Context, client net.Conn) {
 	var via *route
 	err := f.reach(ctx, client, func(r *route, limit time.Duration) (err error) {
 		via = r
-		server, err = dial(r, entryOf(client), limit)
+		server, err = f.dial(r.ctx, r, entryOf(client), limit)
 		return err
 	})
 	if err == nil {
@@ -201,19 +194,18 @@ func (f *port) admit(ctx context.Context, client net.Conn) {
 	}
 }
 
-// reach calls connect with the current route until it succeeds, fails for good, or Options.Wait has passed. It waits
+// reach calls connect with the current route until it succeeds, fails for good, or the wait has passed. It waits
 // and retries while no primary is known or the known one does not answer. A client that hangs up in that wait is
 // refused, since it may have timed out and be sending its requests again.
 func (f *port) reach(ctx context.Context, client net.Conn, connect func(r *route, limit time.Duration) error) error {
-	patience := time.NewTimer(f.options.Wait)
 	pause := core.DialPause
 	began := time.Now()
-	defer patience.Stop()
 	for {
 		r := f.follower.route.Load()
+		t := f.timeouts() // A client may have come before the first answer of a sentinel.
 		why := r.why
 		if r.primary != "" {
-			err := connect(r, min(dialMax, max(core.DialPause, f.options.Wait-time.Since(began))))
+			err := connect(r, min(dialMax, max(core.DialPause, t.Wait-time.Since(began))))
 			if core.IsFinal(err) {
 				return err
 			}
@@ -226,9 +218,9 @@ func (f *port) reach(ctx context.Context, client net.Conn, connect func(r *route
 				return errStopping
 			}
 		case <-time.After(pause):
-			pause = min(2*pause, askPeriod)
-		case <-patience.C:
-			return core.ErrNoPrimary(f.options.Name, f.options.Wait, why)
+			pause = min(2*pause, t.Retry)
+		case <-time.After(t.Wait - time.Since(began)):
+			return core.ErrNoPrimary(f.options.Name, t.Wait, why)
 		}
 		if hasLeft(client) {
 			return core.ErrNoPrimary(f.options.Name, time.Since(began).Round(time.Millisecond), why)

@@ -8,8 +8,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"strconv"
-	"strings"
 	"time"
 
 	"valkey/frontend/keep"
@@ -20,20 +18,20 @@ import (
 // This file has the code that blocks on a server, which therefore runs on goroutines outside the event loops.
 
 // dialWire connects to the primary of r, and calls greet on the connection unless greet is nil. limit is the timeout of
-// the TCP dial alone.
+// the TCP dial alone. ctx must end with r at the latest.
 func (d *dispatcher) dialWire(
-	r *route, from core.Entry, limit time.Duration, greet func(io.ReadWriter) error,
+	ctx context.Context, r *route, from core.Entry, limit time.Duration, greet func(io.ReadWriter) error,
 ) (*wire, error) {
-	plain, err := dial(r, from, limit)
+	plain, err := d.port.dial(ctx, r, from, limit)
 	if err != nil {
 		return nil, err
 	}
 	defer plain.Close()
-	spare := context.AfterFunc(r.ctx, func() { _ = plain.Close() }) // Closing interrupts a blocked read or write.
+	spare := context.AfterFunc(ctx, func() { _ = plain.Close() }) // Closing interrupts a blocked read or write.
 	conn, err := d.introduce(plain, d.certificates.toServer(from.Certified), greet)
 	switch {
 	case !spare():
-		return nil, r.ctx.Err()
+		return nil, ctx.Err()
 	case err != nil:
 		return nil, err
 	}
@@ -41,7 +39,7 @@ func (d *dispatcher) dialWire(
 }
 
 func (d *dispatcher) introduce(conn net.Conn, config *tls.Config, greet func(io.ReadWriter) error) (net.Conn, error) {
-	err := conn.SetDeadline(time.Now().Add(d.port.options.Wait))
+	err := conn.SetDeadline(time.Now().Add(d.port.timeouts().Wait))
 	if err == nil && config != nil {
 		t := secured(conn, tls.Client, config)
 		conn, err = t, t.Handshake()
@@ -54,15 +52,18 @@ func (d *dispatcher) introduce(conn net.Conn, config *tls.Config, greet func(io.
 
 // dialLink opens a link: one connection that carries many clients. If the server does not support links, dialLink
 // records that in r and returns core.ErrNoLinks.
-func (d *dispatcher) dialLink(r *route, from core.Entry, number uint32, limit time.Duration) (*wire, error) {
-	return d.dialWire(r, from, limit, func(server io.ReadWriter) error {
-		answer, err := request(server, resp.AppendCommand(nil, keep.Command, keep.Version, keep.Link, fmt.Sprint(number)))
+func (d *dispatcher) dialLink(
+	ctx context.Context, r *route, from core.Entry, number uint32, limit time.Duration,
+) (w *wire, knowsPings bool, err error) {
+	greeting := resp.AppendCommand(nil, keep.Command, keep.Version, keep.Link, fmt.Sprint(number|keep.AsksForPings))
+	w, err = d.dialWire(ctx, r, from, limit, func(server io.ReadWriter) error {
+		answer, err := request(server, greeting)
 		if err != nil {
 			return err
 		}
-		if text, accepted := strings.CutPrefix(answer, keep.LinkOK); accepted {
-			loops, _ := strconv.Atoi(strings.TrimSpace(text)) // A malformed number counts as one loop.
-			d.serverLoops.Store(int32(min(max(loops, 1), linksMax)))
+		if loops, pings, accepted := keep.ParseLinkAnswer(answer); accepted {
+			d.serverLoops.Store(int32(min(loops, linksMax)))
+			knowsPings = pings
 			return nil
 		}
 		if err = core.RefusalOf(answer); errors.Is(err, core.ErrNoSessions) {
@@ -71,6 +72,7 @@ func (d *dispatcher) dialLink(r *route, from core.Entry, number uint32, limit ti
 		}
 		return err
 	})
+	return w, knowsPings, err
 }
 
 // takesLinks reports whether it is worth trying to open a link (one connection that carries many clients) to the
@@ -84,9 +86,9 @@ func (r *route) takesLinks() bool {
 // connections that survive a failover). It returns nil if so, and core.ErrNoSessions if not.
 func (d *dispatcher) askForSessions(r *route, from core.Entry, limit time.Duration) error {
 	from.Certified = true
-	w, err := d.dialLink(r, from, 0, limit)
+	w, _, err := d.dialLink(r.ctx, r, from, 0, limit)
 	if errors.Is(err, core.ErrNoLinks) {
-		w, err = d.dialWire(r, from, limit, func(server io.ReadWriter) error {
+		w, err = d.dialWire(r.ctx, r, from, limit, func(server io.ReadWriter) error {
 			answer, err := request(server, resp.AppendCommand(nil, keep.Command, keep.Version, keep.New))
 			if err != nil || answer == keep.OK {
 				return err

@@ -19,6 +19,9 @@ const (
 	viewMemory = 10 * time.Second
 	// dialMax is the timeout of one attempt to connect to the primary.
 	dialMax = time.Second
+	// keepAliveIdleMin and keepAliveIdleMax bound the time after which the kernel probes an idle connection to a server.
+	// There may be one for each client.
+	keepAliveIdleMin, keepAliveIdleMax = 5 * time.Second, 15 * time.Second
 	// acceptPause is the delay after a failed accept, as when file descriptors run out.
 	acceptPause = 50 * time.Millisecond
 	// logEvery is the minimum interval between log lines about clients that were turned away.
@@ -33,10 +36,6 @@ const (
 
 // Limits of the event loops for kept sessions.
 const (
-	// failoverAllowance is added to the sentinels' down-after-milliseconds to get the time that a session which can
-	// survive a crash waits for a primary, unless --wait-milliseconds is set.
-	failoverAllowance = 3 * time.Second
-
 	// looksMax is the most extra polls for ready sockets that one iteration of a loop makes before it writes to the
 	// multiplexed server connections.
 	looksMax = 4

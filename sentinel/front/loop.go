@@ -159,7 +159,7 @@ func (l *loop) serveRereads() {
 // followRoute tells the pool of changes to the route, the timeouts and the certificates.
 func (l *loop) followRoute() {
 	port := l.dispatcher.port
-	l.pool.Timeouts = core.Timeouts{Wait: port.options.Wait, CoveredWait: port.coveredWait(), Retry: askPeriod}
+	l.pool.Timeouts = *port.timeouts()
 	if config := l.dispatcher.certificates.toServer(true); config != l.config {
 		l.config = config
 		l.pool.RetireLinks()

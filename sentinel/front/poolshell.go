@@ -1,6 +1,8 @@
 package front
 
 import (
+	"context"
+	"math/rand/v2"
 	"net/netip"
 
 	"valkey/sentinel/front/core"
@@ -24,14 +26,25 @@ func (s *poolShell) NextLinkNumber() uint32 {
 	return d.firstNumber + uint32(s.loop.index+s.turn*len(d.loops))
 }
 
-func (s *poolShell) DialLink(k *core.Link, from core.Entry, number uint32) {
+func (s *poolShell) DialLink(k *core.Link, from core.Entry, number uint32) (cancel func()) {
 	d, via := s.loop.dispatcher, s.loop.route
-	s.connect(k, func() (*wire, error) { return d.dialLink(via, from, number, dialMax) }, func(w *wire) { k.Connected(w) })
+	ctx, cancel := context.WithCancel(via.ctx)
+	var name uint64
+	dial := func() (*wire, error) {
+		w, knowsPings, err := d.dialLink(ctx, via, from, number, dialMax)
+		if knowsPings {
+			name = rand.Uint64() | 1 // The runtime's generator is ChaCha8, so nobody can predict it.
+		}
+		return w, err
+	}
+	s.connect(k, dial, func(w *wire) { k.Connected(w, name) })
+	return cancel
 }
 
 func (s *poolShell) DialOwn(o *core.OwnLink, from core.Entry) {
 	d, via := s.loop.dispatcher, s.loop.route
-	s.connect(o, func() (*wire, error) { return d.dialWire(via, from, dialMax, nil) }, func(w *wire) { o.Connected(w) })
+	dial := func() (*wire, error) { return d.dialWire(via.ctx, via, from, dialMax, nil) }
+	s.connect(o, dial, func(w *wire) { o.Connected(w) })
 }
 
 // serverLink is a core.Link or a core.OwnLink.

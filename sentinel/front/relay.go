@@ -35,6 +35,8 @@ type end struct {
 	// events is the mask registered with epoll. With 0 the socket is unregistered, or epoll would report a hang-up for
 	// ever.
 	events uint32
+	// awaitsAck is set for a server's socket that may have undelivered bytes.
+	awaitsAck bool
 	leaving
 }
 
@@ -47,21 +49,23 @@ type relay struct {
 	// poller is woken when there are new pairs, a route has ended, or a drain begins.
 	poller
 	handed chan *end
-	// closed is called for each pair that ends.
-	closed func()
+	port   *port
 	drain  atomic.Pointer[drain]
 
 	ends    map[int32]*end
 	sweptAt time.Time
-	buffer  [chunkBytes]byte
+	// awaitsAcks is set if any end has awaitsAck.
+	awaitsAcks bool
+	watchedAt  time.Time
+	buffer     [chunkBytes]byte
 }
 
-func newRelay(closed func()) (*relay, error) {
+func newRelay(f *port) (*relay, error) {
 	p, err := newPoller()
 	if err != nil {
 		return nil, err
 	}
-	return &relay{poller: p, handed: make(chan *end, handedMax), closed: closed, ends: map[int32]*end{}}, nil
+	return &relay{poller: p, handed: make(chan *end, handedMax), port: f, ends: map[int32]*end{}}, nil
 }
 
 // adopt hands the sockets of client and server to the relay. It always closes the net.Conn server, and closes client
@@ -95,7 +99,7 @@ func (r *relay) run(ctx context.Context) {
 	var events [eventsMax]unix.EpollEvent
 	var via *route // via identifies the primary to which all current clients are relayed.
 	for {
-		patience := time.Hour
+		patience := r.dropUnreachable()
 		if d := r.drain.Load(); d != nil {
 			patience = r.sweep(d)
 		}
@@ -174,6 +178,9 @@ func (e *end) readable() bool { return !e.ended && len(e.peer.unsent) == 0 }
 // send writes data to a socket, and buffers what the socket does not accept. It returns false if the pair must be
 // closed.
 func (r *relay) send(to *end, data []byte) bool {
+	if to.isServer {
+		to.awaitsAck, r.awaitsAcks = true, true
+	}
 	n, errno := sockets.Write(to.fd, data)
 	switch {
 	case errno == unix.EAGAIN || errno == unix.EINTR:
@@ -223,7 +230,7 @@ func (r *relay) watch(one *end) {
 // release closes the sockets of a pair, which also takes them out of epoll.
 func (r *relay) release(e *end) {
 	_, _ = unix.Close(int(e.fd)), unix.Close(int(e.peer.fd)) // The descriptors are gone either way.
-	r.closed()
+	r.port.stats.clients.Add(-1)
 }
 
 // drop closes a registered pair and removes it from r.ends.

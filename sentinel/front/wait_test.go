@@ -19,8 +19,21 @@ func TestCoveredSessionOutlastsTheDetectionByDefault(t *testing.T) {
 		f := &port{options: Options{Wait: 5 * time.Second, WaitIsSet: c.isSet, KeepSessions: true}}
 		f.follower = &follower{options: &f.options}
 		f.follower.readRecord(new(source), []string{"down-after-milliseconds", c.downAfter, "min-sync-replicas", c.minSync})
-		if got := f.coveredWait(); got != c.want {
+		if got := f.timeouts().CoveredWait; got != c.want {
 			t.Errorf("%+v: a session waits %v", c, got)
+		}
+	}
+}
+
+func TestWaitFollowsTheRecoveryTimeUnlessItIsSet(t *testing.T) {
+	for isSet, want := range map[bool]time.Duration{false: 45 * time.Second, true: 5 * time.Second} {
+		o := &Options{Wait: 5 * time.Second, WaitIsSet: isSet, KeepSessions: true}
+		f := &follower{options: o, sources: make([]source, 2)}
+		record := []string{"down-after-milliseconds", "30000", "min-sync-replicas", "1"}
+		f.readRecord(&f.sources[0], append(record, "recover-within-milliseconds", "1500"))
+		f.readRecord(&f.sources[1], record) // This sentinel has yet to get the directive.
+		if got := f.timeouts.Load(); got.Wait != want || got.CoveredWait != want || f.hasWarnedOfWait != isSet {
+			t.Errorf("option set %v: %+v, warned %v", isSet, got, f.hasWarnedOfWait)
 		}
 	}
 }

@@ -212,6 +212,9 @@ func (w *wire) WidenWindow()             { widenWindow(w.fd) }
 func (w *wire) RoundTrip() time.Duration { return sockets.RoundTrip(w.fd) }
 func (w *wire) SendRate() uint64         { return sockets.SendRate(w.fd) }
 func (w *wire) LimitUnsent(bytes int)    { sockets.LimitUnsent(w.fd, bytes) }
+func (w *wire) DiscardOnClose()          { sockets.DiscardOnClose(w.fd) }
+
+func (w *wire) Unacknowledged() (time.Duration, bool) { return sockets.Unacknowledged(w.fd) }
 
 // clientWire is a wire that counts for Options.MaxClients.
 type clientWire struct{ *wire }

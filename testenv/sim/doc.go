@@ -117,8 +117,8 @@
 //
 // With -kept, and in TestKeptSessions, strict fleets also have front ports (sessions.go). Their clients send pipelines
 // of reads, writes, writes without replies, settings and blocking pops. In addition to the faults above, a front port
-// can be slow, be cut off or lose its link. In some fleets a third of the processes act as a release without receipts,
-// and in some the receipts age a hundred times as fast.
+// can be slow, stalled or cut off, and its link can be reset or fall silent in either direction. In some fleets a third
+// of the processes act as a release without receipts, and in some the receipts age a hundred times as fast.
 //
 // # The operator
 //

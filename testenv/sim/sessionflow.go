@@ -26,8 +26,33 @@ type linkFlow struct {
 	// isAccepted is set once the server has answered the link's greeting, and isConnected once the link knows that.
 	isAccepted, isConnected bool
 	// isReset makes the front port's next read fail. What it has sent before may still arrive.
-	isReset        bool
-	frontHasClosed bool
+	isReset         bool
+	frontHasClosed  bool
+	serverHasClosed bool
+
+	loss loss
+	// ackedAt is when the two kernels last reached each other.
+	ackedAt time.Duration
+}
+
+// loss says in which way a flow has stopped for good.
+type loss struct {
+	// up and down are the directions that a proxy does not forward. It still acknowledges them.
+	up, down bool
+	// packets means that a firewall drops them.
+	packets bool
+}
+
+var losses = []loss{{up: true}, {down: true}, {up: true, down: true}, {packets: true}}
+
+// isOpen reports whether packets pass.
+func (w *linkFlow) isOpen() bool { return !w.loss.packets && w.port.reaches(w.to) }
+
+func (w *linkFlow) Unacknowledged() (time.Duration, bool) {
+	if w.isOpen() {
+		w.ackedAt = w.port.k.f.Now
+	}
+	return w.port.k.f.Now - max(w.ackedAt, w.dialedAt), true
 }
 
 // slowBytes is how many bytes a slow link carries in a tick.
@@ -51,8 +76,8 @@ func (w *linkFlow) arriving(queue *[]byte, limit int) []byte {
 // serveFront passes the events of one tick to the link.
 func (w *linkFlow) serveFront() {
 	p := w.port
-	isOpen := p.reaches(w.to)
-	if isOpen && w.host != nil && w.host.hasEnded() && p.k.f.Chance(2) {
+	isOpen := w.isOpen() && !w.loss.down
+	if isOpen && w.host != nil && (w.host.hasEnded() || w.serverHasClosed) && p.k.f.Chance(2) {
 		w.isReset = true
 	}
 	switch {
@@ -77,7 +102,7 @@ func (w *linkFlow) dial(isOpen bool) {
 		w.host.links = append(w.host.links, &hostLink{linkFlow: w})
 	case w.isAccepted:
 		w.isConnected = true
-		w.link.Connected(w)
+		w.link.Connected(w, p.k.f.Rand.Uint64()|1)
 	}
 }
 
@@ -96,3 +121,4 @@ func (w *linkFlow) Watch(bool)               {}
 func (w *linkFlow) RoundTrip() time.Duration { return moment }
 func (w *linkFlow) SendRate() uint64         { return 0 }
 func (w *linkFlow) LimitUnsent(int)          {}
+func (w *linkFlow) DiscardOnClose()          {}

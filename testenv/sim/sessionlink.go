@@ -11,10 +11,10 @@ import (
 // hostLink is a server's end of a link. It stands in for package netloop around the real frames of package mux.
 type hostLink struct {
 	*linkFlow
-	frames   mux.Decoder
-	outbox   mux.Outbox
-	streams  []*keptConn
-	hasEnded bool
+	frames    mux.Decoder
+	outbox    mux.Outbox
+	streams   []*keptConn
+	responder mux.Responder
 }
 
 // keptConn is a server's end of a stream.
@@ -40,11 +40,16 @@ func (c *keptConn) Served() {}
 
 // read dispatches the frames that arrive in this tick.
 func (l *hostLink) read() {
-	l.isAccepted = true
-	if !l.port.reaches(l.to) {
+	l.responder.Sweep(&l.outbox, l.port.k.f.Now)
+	if unacknowledged, _ := l.Unacknowledged(); l.responder.IsDead(unacknowledged) {
+		l.end()
+	}
+	if !l.isOpen() || l.loss.up || l.serverHasClosed {
 		return
 	}
+	l.isAccepted = true
 	for piece := l.arriving(&l.up, math.MaxInt); len(piece) > 0; {
+		l.responder.Hear()
 		frame, rest, err := l.frames.Next(piece)
 		if frame != nil {
 			err = l.take(frame)
@@ -70,6 +75,14 @@ func (l *hostLink) take(f *mux.Frame) error {
 	case f.Kind == mux.KindNote:
 		if h.s.primary == "" && h.table.Active() {
 			h.message.Forget(receipts.Key(f.Bytes))
+		}
+	case f.Kind == mux.KindPing:
+		l.responder.Answer(&l.outbox, f)
+	case f.Kind == mux.KindDrop:
+		for _, other := range h.links {
+			if other.responder.HasName(f.Name()) {
+				other.end()
+			}
 		}
 	case i < 0:
 		return mux.ErrFrame
@@ -101,7 +114,7 @@ func (l *hostLink) flush() {
 }
 
 func (l *hostLink) end() {
-	l.hasEnded = true
+	l.serverHasClosed = true
 	for _, c := range l.streams {
 		c.abandoned = true
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"valkey/frontend/timers"
 	"valkey/sentinel/front/core"
 )
 
@@ -24,17 +25,22 @@ type frontPort struct {
 	cutTill time.Duration
 	// slowTill is the time until which its links carry only a few bytes per tick.
 	slowTill time.Duration
+	// stalledTill is the time until which its process does not run.
+	stalledTill time.Duration
 }
 
 func newFrontPort(k *keptSessions, sentinel *node) *frontPort {
 	p := &frontPort{k: k, sentinel: sentinel}
 	p.pool = core.NewPool(p, name(0))
-	// The wait outlasts every outage, so that time excuses no closed session.
-	const wait = 24 * time.Hour
-	p.pool.Timeouts = core.Timeouts{Wait: wait, CoveredWait: wait, Retry: 250 * time.Millisecond}
+	p.follow(timers.Settings{DownAfter: k.f.Shape.DownAfter})
 	p.pool.Now = k.f.Now + 1
 	p.pool.Reroute(errors.New("no sentinel has answered"))
 	return p
+}
+
+// follow sets the timeouts. The wait outlasts every outage, so that time excuses no closed session.
+func (p *frontPort) follow(settings timers.Settings) {
+	p.pool.Timeouts = core.Fleet{Settings: settings, IsStrict: true}.Timeouts(24*time.Hour, true)
 }
 
 // accept connects a new client. Its id travels to the servers as its port.
@@ -54,6 +60,9 @@ func (p *frontPort) reaches(s *server) bool {
 // moment is one turn of the event loop.
 func (p *frontPort) moment() {
 	f := p.k.f
+	if f.Now < p.stalledTill {
+		return
+	}
 	p.pool.Now = f.Now + 1
 	if !p.k.calm {
 		p.suffer()
@@ -88,14 +97,20 @@ func (p *frontPort) suffer() {
 		p.slowTill = f.Now + f.Between(0, 4*time.Second)
 	case n == 2:
 		p.clients[f.Rand.IntN(len(p.clients))].hasLeft = true
+	case n == 3:
+		p.stalledTill = f.Now + f.Between(0, 2*time.Second)
 	case len(p.flows) == 0:
+	case n == 4:
+		p.flows[f.Rand.IntN(len(p.flows))].loss = losses[f.Rand.IntN(len(losses))]
 	case n < 10, n < 100 && p.metrics[core.Detached] > 0:
 		p.flows[f.Rand.IntN(len(p.flows))].isReset = true
 	}
 }
 
-func (p *frontPort) DialLink(link *core.Link, _ core.Entry, _ uint32) {
-	p.flows = append(p.flows, &linkFlow{port: p, link: link, to: p.named, dialedAt: p.k.f.Now})
+func (p *frontPort) DialLink(link *core.Link, _ core.Entry, _ uint32) (cancel func()) {
+	w := &linkFlow{port: p, link: link, to: p.named, dialedAt: p.k.f.Now}
+	p.flows = append(p.flows, w)
+	return w.Close
 }
 
 func (p *frontPort) DialOwn(*core.OwnLink, core.Entry) {

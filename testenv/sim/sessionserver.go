@@ -83,7 +83,7 @@ func (h *host) moment() {
 	for _, l := range h.links {
 		l.read()
 	}
-	h.links = slices.DeleteFunc(h.links, func(l *hostLink) bool { return l.hasEnded })
+	h.links = slices.DeleteFunc(h.links, func(l *hostLink) bool { return l.serverHasClosed })
 	switch {
 	case s.primary != "":
 		h.arrivals = slices.DeleteFunc(h.arrivals, h.turnAway)

@@ -3,7 +3,8 @@
 // front, or from the simulator.
 //
 // A session has a part for each job: requests and replies buffer the two directions, anchors confirms, farewell leaves
-// a former primary, search and handshake reach the next one, and exit ends the session.
+// a former primary, search and handshake reach the next one, and exit ends the session. Each link has a watch, which
+// replaces it if it is dead.
 //
 // # Terms
 //

@@ -23,11 +23,17 @@ type farewell struct {
 func (f *farewell) begin() {
 	s := f.session
 	now := s.pool.Now
-	if s.isRecoverable() && !s.replies.isBackedUp() && now-s.carrier.progress().heardAt >= silentAfter {
+	if s.isRecoverable() && !s.replies.isBackedUp() && now-s.carrier.progress().heardAt >= silentAfter || f.isHopeless() {
 		s.move()
 		return
 	}
 	s.pool.keepTime(s)
+}
+
+// isHopeless reports whether the former primary has been silent for too long to hand over within the recovery time.
+func (f *farewell) isHopeless() bool {
+	limit := f.session.pool.Timeouts.Farewell
+	return limit != 0 && f.session.carrier.silence() >= limit
 }
 
 // mustHoldReplies reports whether the request buffer is full during the wait for a hand-over, which blocks the client's
@@ -63,7 +69,7 @@ func (f *farewell) tick() {
 	if s.isRecoverable() {
 		patience = coveredFarewellMax
 	}
-	if now-quietSince >= patience || now-f.began >= backlogMax {
+	if now-quietSince >= patience || now-f.began >= backlogMax || f.isHopeless() {
 		s.move()
 	}
 }

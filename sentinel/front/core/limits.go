@@ -1,6 +1,10 @@
 package core
 
-import "time"
+import (
+	"time"
+
+	"valkey/frontend/mux"
+)
 
 // Limits of kept sessions, which the front port carries over from one primary to the next. See also keep.CarriedMax.
 const (
@@ -55,4 +59,19 @@ const (
 	LingerMax = time.Second
 	// sweepEvery is the interval between checks of the sessions' deadlines.
 	sweepEvery = 20 * time.Millisecond
+)
+
+// Limits of Timeouts, and of the watch over links.
+const (
+	retryMax       = 250 * time.Millisecond
+	unreachableMin = time.Second
+	// failoverAllowance is how long the sentinels may take to replace a primary that they have found down.
+	failoverAllowance = 3 * time.Second
+
+	// spareWaitMax limits the waits that grow with a link's silence. The server would close the spare after mux.EmptyMax.
+	spareWaitMax = mux.EmptyMax * 3 / 4
+	// stallMemory is how long the pongs from a stall of the front port may take to arrive over a congested link.
+	stallMemory = 5 * time.Second
+	// sparePauseMax is the longest time from a spare that has failed to the next.
+	sparePauseMax = time.Second
 )

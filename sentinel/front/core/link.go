@@ -1,6 +1,7 @@
 package core
 
 import (
+	"errors"
 	"maps"
 	"math"
 	"slices"
@@ -14,23 +15,28 @@ type Link struct {
 	pool *Pool
 	key  linkKey
 	// socket is nil until the server has accepted the link.
-	socket  LinkSocket
-	frames  mux.Decoder
-	outbox  mux.Outbox
-	streams map[uint32]*stream
-	lastID  uint32
-	window  int
-	meter   progressMeter
+	socket     LinkSocket
+	frames     mux.Decoder
+	outbox     mux.Outbox
+	streams    map[uint32]*stream
+	lastID     uint32
+	window     int
+	meter      progressMeter
+	watch      watch
+	cancelDial func()
 
 	// isDue is set while the link is in links.due.
 	isDue bool
 	// isRetired means that the link takes no new sessions, and closes when its last stream ends.
 	isRetired bool
 	isClosed  bool
+	// isRefused means that the server has answered the greeting with an error.
+	isRefused bool
 }
 
-// Connected gives the link its socket, once the server has accepted it.
-func (k *Link) Connected(socket LinkSocket) {
+// Connected gives the link its socket, once the server has accepted it. name is a new mux.Ping.Name, or 0 if the
+// server knows no pings.
+func (k *Link) Connected(socket LinkSocket, name uint64) {
 	if k.isClosed {
 		socket.Close()
 		return
@@ -38,7 +44,31 @@ func (k *Link) Connected(socket LinkSocket) {
 	k.socket, k.window = socket, mux.WindowFor(socket.RoundTrip())
 	socket.LimitUnsent(mux.UnsentMax)
 	k.pool.shell.Count(Links, 1)
+	k.watch.name, k.watch.heardAt = name, k.pool.Now
+	k.dropPredecessor()
+	k.watch.ping()
 	k.pool.links.queue(k)
+}
+
+// dropPredecessor tells the server to end the failed link whose place k takes. The frame goes ahead of the outbox, so
+// that the server is rid of that link's sessions before they arrive again.
+func (k *Link) dropPredecessor() {
+	failed := k.pool.links.failed
+	if name := failed[k.key]; name != 0 && k.watch.name != 0 {
+		k.socket.Write(mux.AppendDrop(nil, name))
+		k.pool.links.queue(k)
+		delete(failed, k.key)
+	}
+}
+
+// hasUnrecoverable reports whether the link carries a session that would end with it.
+func (k *Link) hasUnrecoverable() bool {
+	for _, t := range k.streams {
+		if t.session.phase == live && !t.session.isRecoverable() {
+			return true
+		}
+	}
+	return false
 }
 
 func (k *Link) openStream(s *Session) *stream {
@@ -58,6 +88,9 @@ func (k *Link) Serve(readable bool) {
 		return
 	}
 	piece, err := k.socket.Read(ReadMax)
+	if err == nil {
+		k.watch.heardAt = k.pool.Now // Part of a TLS record counts too, though it yields no bytes yet.
+	}
 	k.meter.count(len(piece), k.pool.Now)
 	for len(piece) > 0 && err == nil {
 		var frame *mux.Frame
@@ -74,8 +107,10 @@ func (k *Link) take(f *mux.Frame) error {
 	t := k.streams[f.Stream]
 	switch {
 	case f.Stream > k.lastID, f.Kind == mux.KindOpen, f.Kind == mux.KindEnd, f.Kind == mux.KindConfirm,
-		f.Kind == mux.KindNote:
+		f.Kind == mux.KindNote, f.Kind == mux.KindPing, f.Kind == mux.KindDrop:
 		return mux.ErrFrame
+	case f.Kind == mux.KindPong:
+		k.watch.takePong(f)
 	case t == nil:
 	case f.Kind == mux.KindData:
 		if err := t.account.Receive(len(f.Bytes)); err != nil {
@@ -122,15 +157,25 @@ func (k *Link) flush() {
 
 // retire stops assigning new sessions to the link. It closes once its last stream has ended.
 func (k *Link) retire() {
-	if !k.isRetired {
-		k.isRetired = true
+	k.isRetired = true
+	if k.pool.links.open[k.key] == k {
 		delete(k.pool.links.open, k.key)
-		k.pool.links.queue(k)
 	}
+	k.pool.links.queue(k)
 }
 
 // Fail closes the link, and tells each of its sessions that the server is lost.
 func (k *Link) Fail(why error) {
+	if k.isClosed {
+		return
+	}
+	k.isRefused = IsFinal(why) || errors.Is(why, ErrNoLinks)
+	if k.socket != nil {
+		k.socket.DiscardOnClose()
+	}
+	if k.watch.name != 0 && !k.watch.isSpare && !k.watch.isFormer {
+		k.pool.links.failed[k.key] = k.watch.name
+	}
 	k.retire()
 	k.close()
 	for _, id := range slices.Sorted(maps.Keys(k.streams)) { // The order is fixed, so that a simulation repeats.
@@ -141,10 +186,14 @@ func (k *Link) Fail(why error) {
 }
 
 func (k *Link) close() {
-	if !k.isClosed && k.socket != nil {
+	if k.isClosed {
+		return
+	}
+	k.isClosed = true
+	k.cancelDial()
+	k.watch.linkHasEnded()
+	if k.socket != nil {
 		k.socket.Close()
 		k.pool.shell.Count(Links, -1)
 	}
-	k.isClosed = true
-	k.pool.links.all = slices.DeleteFunc(k.pool.links.all, func(other *Link) bool { return other == k })
 }

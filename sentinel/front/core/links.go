@@ -21,8 +21,10 @@ type links struct {
 	open map[linkKey]*Link
 	// due lists the links to flush at the end of this event loop iteration.
 	due []*Link
-	// all lists the links that have not ended, oldest first.
+	// all lists the links that are watched, oldest first.
 	all []*Link
+	// failed has the names of failed links, which the server may still take for alive.
+	failed map[linkKey]uint64
 }
 
 // carry opens a stream to the primary for s.
@@ -42,9 +44,22 @@ func (set *links) carry(s *Session) *stream {
 
 func (set *links) dial(key linkKey) *Link {
 	k := &Link{pool: set.pool, key: key, streams: map[uint32]*stream{}, window: mux.WindowFor(0)}
+	if len(set.all) == 0 {
+		set.pool.watcher.pingedAt = set.pool.Now // The time without links was no stall.
+	}
 	set.all = append(set.all, k)
-	set.pool.shell.DialLink(k, key.entry, key.number)
+	k.watch = watch{link: k, heardAt: set.pool.Now}
+	k.cancelDial = set.pool.shell.DialLink(k, key.entry, key.number)
 	return k
+}
+
+// adopt opens a spare link to sessions, unless another has taken its place.
+func (set *links) adopt(spare *Link) {
+	if set.open[spare.key] == nil && !spare.isRetired {
+		set.open[spare.key] = spare
+	} else {
+		spare.retire()
+	}
 }
 
 // queue schedules the link k to be flushed at the end of this event loop iteration, so that one write carries the data

@@ -1,6 +1,8 @@
 package core
 
 import (
+	"time"
+
 	"valkey/frontend/keep"
 )
 
@@ -10,8 +12,10 @@ type OwnLink struct {
 	// session is the session that uses this connection, or nil once it has stopped using it.
 	session *Session
 	// socket is nil until the connection is established.
-	socket Socket
+	socket LinkSocket
 	meter  progressMeter
+	// isListed is set while the link is in watcher.unacknowledged.
+	isListed bool
 }
 
 func newOwnLink(s *Session) *OwnLink {
@@ -21,7 +25,7 @@ func newOwnLink(s *Session) *OwnLink {
 }
 
 // Connected gives the link its socket.
-func (o *OwnLink) Connected(socket Socket) {
+func (o *OwnLink) Connected(socket LinkSocket) {
 	if o.session == nil {
 		socket.Close()
 		return
@@ -65,11 +69,31 @@ func (o *OwnLink) advance() {
 	for p := s.pool; s.hasUnsent() && w.Unsent() == 0; {
 		p.outgoing = s.appendNext(p.outgoing[:0], ReadMax)
 		w.Write(p.outgoing)
+		if !o.isListed {
+			o.isListed = true
+			p.watcher.unacknowledged = append(p.watcher.unacknowledged, o)
+		}
 	}
 	if s.takeEnd() {
 		w.EndOutput()
 	}
 	w.Watch(o.reads())
+}
+
+// askKernel ends the link if its packets get no acknowledgement. It reports whether there is nothing left to ask about.
+func (o *OwnLink) askKernel() (isDone bool) {
+	s := o.session
+	if s == nil {
+		return true
+	}
+	silence, isPending := o.socket.Unacknowledged()
+	if silence >= s.pool.Timeouts.Unreachable {
+		s.pool.shell.Count(DeadLinks, 1)
+		o.socket.DiscardOnClose()
+		s.serverLost(errUnreachable)
+	}
+	o.isListed = isPending
+	return !isPending
 }
 
 func (o *OwnLink) leave() {
@@ -83,3 +107,4 @@ func (o *OwnLink) release(keep.Ticket)     {}
 func (o *OwnLink) distrust()               {}
 func (o *OwnLink) progress() progressMeter { return o.meter }
 func (o *OwnLink) window() int             { return ReadMax }
+func (o *OwnLink) silence() time.Duration  { return 0 }

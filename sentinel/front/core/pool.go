@@ -26,6 +26,7 @@ type Pool struct {
 	// sessions lists those whose client's socket is open, each at its index.
 	sessions []*Session
 	links    links
+	watcher  watcher
 	mover    mover
 
 	// timed lists the sessions that have a pending deadline; see Session.tick.
@@ -48,7 +49,8 @@ type Pool struct {
 // NewPool returns an empty pool for the primary that the sentinels know by name.
 func NewPool(shell Shell, name string) *Pool {
 	p := &Pool{shell: shell, name: name}
-	p.links, p.mover = links{pool: p, open: map[linkKey]*Link{}}, mover{pool: p}
+	p.links = links{pool: p, open: map[linkKey]*Link{}, failed: map[linkKey]uint64{}}
+	p.watcher.pool, p.mover.pool = p, p
 	return p
 }
 
@@ -76,7 +78,12 @@ func (p *Pool) remove(s *Session) {
 // Reroute says that the shell dials another primary from now on, or that it knows none for the reason noPrimary.
 func (p *Pool) Reroute(noPrimary error) {
 	p.noPrimary, p.mover.trouble = noPrimary, nil
-	p.RetireLinks()
+	for _, k := range p.links.all {
+		k.watch.isFormer = true
+		k.retire()
+	}
+	clear(p.links.failed)
+	p.watcher.lookAt = p.Now
 	for _, s := range slices.Clone(p.sessions) {
 		if s.phase != closed {
 			s.reroute()
@@ -102,6 +109,7 @@ func (p *Pool) Drain(over, grace time.Duration, random *rand.Rand) {
 
 // EndTurn enforces the deadlines that have passed, and writes to each link once.
 func (p *Pool) EndTurn() {
+	p.watcher.run()
 	p.sweep()
 	p.mover.advance()
 	p.links.flush()
@@ -109,10 +117,11 @@ func (p *Pool) EndTurn() {
 
 // Patience returns how long the next turn can wait, if no socket becomes ready.
 func (p *Pool) Patience() time.Duration {
+	due := p.watcher.due()
 	if len(p.timed) > 0 {
-		return max(0, p.sweepAt-p.Now)
+		due = min(due, p.sweepAt)
 	}
-	return time.Hour
+	return max(0, due-p.Now)
 }
 
 // Close closes the connections of all clients.

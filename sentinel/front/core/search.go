@@ -196,7 +196,8 @@ func (q *search) fail(why error) {
 		p.shell.DoubtSupport()
 	}
 	switch {
-	case errors.Is(why, ErrNoLinks), errors.Is(why, errRetired) && !errors.Is(q.trouble, errRetired):
+	case errors.Is(why, ErrNoLinks), errors.Is(why, errReplaced),
+		errors.Is(why, errRetired) && !errors.Is(q.trouble, errRetired):
 		q.trouble = why
 		q.seek() // Retry at once, on a dedicated connection or a new link.
 	case IsFinal(why):

@@ -12,7 +12,7 @@ type Shell interface {
 	// NextLinkNumber returns the number of the link for the next session. It selects an event loop of the server.
 	NextLinkNumber() uint32
 	// DialLink begins to connect to the primary, and later calls k.Connected or k.Fail.
-	DialLink(k *Link, from Entry, number uint32)
+	DialLink(k *Link, from Entry, number uint32) (cancel func())
 	// DialOwn is DialLink for a server without shared links.
 	DialOwn(o *OwnLink, from Entry)
 	// DoubtSupport says that the primary has refused a session as an older release would.
@@ -54,9 +54,13 @@ type Client interface {
 	WidenWindow()
 }
 
-// LinkSocket is the socket of a shared link.
+// LinkSocket is the socket to a server.
 type LinkSocket interface {
 	Socket
+	// Unacknowledged returns for how long TCP has repeated a packet in vain, and whether any bytes are undelivered.
+	Unacknowledged() (silence time.Duration, isPending bool)
+	// DiscardOnClose keeps the undelivered bytes from arriving after Close.
+	DiscardOnClose()
 	RoundTrip() time.Duration
 	// SendRate is in bytes per second.
 	SendRate() uint64
@@ -85,11 +89,14 @@ type Metric int
 
 // The metrics of a pool.
 const (
-	Sessions  Metric = iota // sessions that a server has accepted, and that have not ended
-	Detached                // those of them that have no server now
-	Links                   // open shared links
-	Moved                   // times that a session has resumed
-	Recovered               // times that it has done so from an anchor, with requests outstanding
-	Closed                  // sessions that could not continue
+	Sessions    Metric = iota // sessions that a server has accepted, and that have not ended
+	Detached                  // those of them that have no server now
+	Links                     // open shared links
+	Moved                     // times that a session has resumed
+	Recovered                 // times that it has done so from an anchor, with requests outstanding
+	Closed                    // sessions that could not continue
+	SilentLinks               // links to the primary that have been silent for Timeouts.Link
+	CutOffLinks               // those of them whose silence has outlasted any failover
+	DeadLinks                 // links that were given up for their silence
 	MetricCount
 )

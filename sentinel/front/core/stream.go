@@ -1,6 +1,8 @@
 package core
 
 import (
+	"time"
+
 	"valkey/frontend/keep"
 	"valkey/frontend/mux"
 )
@@ -59,3 +61,4 @@ func (t *stream) forget() {
 func (t *stream) distrust()               { t.link.retire() }
 func (t *stream) progress() progressMeter { return t.link.meter }
 func (t *stream) window() int             { return t.link.window }
+func (t *stream) silence() time.Duration  { return t.link.watch.silence() }

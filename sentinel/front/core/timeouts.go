@@ -1,6 +1,11 @@
 package core
 
-import "time"
+import (
+	"cmp"
+	"time"
+
+	"valkey/frontend/timers"
+)
 
 // Timeouts are the limits that depend on the front port's options and on the sentinels' settings.
 type Timeouts struct {
@@ -10,4 +15,50 @@ type Timeouts struct {
 	CoveredWait time.Duration
 	// Retry is the longest pause between two attempts to reach the primary for a waiting client.
 	Retry time.Duration
+
+	// Link is how long a link may be silent while its server answers another.
+	Link time.Duration
+	// Unreachable is how long a connection to a server may get no acknowledgement from TCP.
+	Unreachable time.Duration
+	// Farewell is the silence of a former primary after which no session waits for a hand-over. 0 means never.
+	Farewell time.Duration
+
+	// Failover is how long the sentinels may take to replace a silent primary, and BusyFailover a busy one. A longer
+	// silence is this front port's own trouble.
+	Failover, BusyFailover time.Duration
 }
+
+// Fleet is what the sentinels report about their primary. It is zero until one has answered.
+type Fleet struct {
+	timers.Settings
+	IsStrict bool
+}
+
+// Timeouts returns those for a front port with the option wait, which isSet unless it is the default.
+func (f Fleet) Timeouts(wait time.Duration, isSet bool) Timeouts {
+	t := Timeouts{
+		Wait: wait, CoveredWait: wait, Retry: retryMax,
+		Failover: f.Silence() + failoverAllowance, BusyFailover: f.DownAfter + failoverAllowance,
+	}
+	switch {
+	case isSet:
+	case f.RecoverWithin != 0:
+		t.Wait, t.CoveredWait = f.Wait(), f.Wait()
+	case f.IsStrict:
+		t.CoveredWait = max(wait, t.BusyFailover)
+	}
+	link := timers.Link(cmp.Or(f.Silence(), wait))
+	// Most of the wait is left for a client that connects just as a link dies.
+	t.Link = max(min(link, t.Wait/3), timers.SilenceMin)
+	// A spare link gets its chance first, and TCP that of two repetitions.
+	t.Unreachable = max(link, 2*t.Link, unreachableMin)
+	if f.RecoverWithin != 0 {
+		t.Retry, t.Farewell = min(max(f.Crash()/4, DialPause), retryMax), t.Link
+	}
+	return t
+}
+
+func (t *Timeouts) pingPeriod() time.Duration { return t.Link / 4 }
+
+// suspicion is the silence after which a link gets a spare.
+func (t *Timeouts) suspicion() time.Duration { return t.Link / 2 }

@@ -1,0 +1,192 @@
+package core
+
+import (
+	"errors"
+	"io"
+	"net/netip"
+	"testing"
+	"time"
+
+	"valkey/frontend/keep"
+	"valkey/frontend/mux"
+)
+
+func TestRecoveryRepeatsOnlyWhatHasNotRun(t *testing.T) {
+	r := liveRig(t, anchor(1, 0))
+	r.request("abc")
+	r.answer(frame(keep.KindData, "A") + anchor(1, 1) + frame(keep.KindData, "uncommitted"))
+	r.expect("A", "abc")
+	r.recoverAt(2, 1, "B")
+	r.expect("AB", "c")
+}
+
+func TestOpenTransactionFollowsTheState(t *testing.T) {
+	r := liveRig(t, anchor(1, 0))
+	r.request("get multi exec")
+	r.answer(string(keep.Checkpoint{Taken: 10, Flags: keep.Covered, Anchor: keep.Anchor{Replay: 6}}.Append(nil)))
+	r.link.Fail(io.EOF)
+	r.connect()
+	r.server.out = nil
+	r.answer(string(keep.Outcome{}.Append(nil)))
+	r.answer(keep.OK + anchor(2, 0))
+	r.expect("", "statemulti "+string(endOfRecovery)+"exec")
+}
+
+func TestOnlyCrashesCountAgainstARequest(t *testing.T) {
+	r := liveRig(t, anchor(1, 0))
+	r.request("a")
+	for _, tenure := range []uint64{1, 1, 2, 2} {
+		r.recoverAt(tenure, 0, "")
+		r.expect("", "a")
+	}
+	r.recoverAt(3, 0, "")
+	r.expect("", "")
+	if !errors.Is(r.abandoned, ErrSuspect) || !r.client.hasEnded {
+		t.Errorf("after the second crash: %v", r.abandoned)
+	}
+}
+
+func TestRequestsOfAClientThatHasGivenUpDoNotRun(t *testing.T) {
+	r := liveRig(t, anchor(1, 0))
+	r.request("a")
+	r.link.Fail(io.EOF)
+	r.client.hasHungUp = true
+	r.connect()
+	r.answer(string(keep.Outcome{}.Append(nil)))
+	r.server.out = nil
+	r.answer(keep.OK + anchor(2, 0))
+	r.expect("", "")
+}
+
+func TestWithoutAnAnchorOnlyAnIdleSessionMoves(t *testing.T) {
+	for request, ends := range map[string]bool{"": false, "a": true} {
+		r := liveRig(t, checkpoint(0, keep.Idle))
+		r.request(request)
+		r.link.Fail(io.EOF)
+		if r.client.hasEnded != ends {
+			t.Errorf("after the request %q: ended %v", request, r.client.hasEnded)
+		}
+	}
+}
+
+func TestNewClientLearnsWhyThereIsNoPrimary(t *testing.T) {
+	r := newRig(t)
+	r.Reroute(errors.New("no quorum"))
+	r.pass(r.Timeouts.Wait - 1)
+	if r.client.hasEnded {
+		t.Fatal("the client is turned away early")
+	}
+	r.pass(sweepEvery + LingerMax + sweepEvery)
+	if want := ErrNoPrimary("m", r.Timeouts.Wait, "no quorum"); string(r.client.out) != string(want) {
+		t.Errorf("the client gets %q", r.client.out)
+	}
+	if len(r.sessions) > 0 || r.Patience() != time.Hour {
+		t.Error("the empty pool still has work")
+	}
+}
+
+func TestSilentFormerPrimaryIsNotAwaited(t *testing.T) {
+	for silence, want := range map[time.Duration]phase{0: live, 750 * time.Millisecond: queued} {
+		r := liveRig(t, checkpoint(0, keep.Idle))
+		r.pass(silence)
+		r.Reroute(nil)
+		if r.session.phase != want {
+			t.Errorf("after %v of silence the phase is %d", silence, r.session.phase)
+		}
+	}
+}
+
+func TestSessionWithoutAnAnchorWaitsForTCPToRepeat(t *testing.T) {
+	const outage, step = 3 * time.Second, 100 * time.Millisecond
+	r := liveRig(t, checkpoint(0, keep.Idle))
+	r.request("a")
+	r.pass(outage)
+	r.connect()
+	waited := time.Duration(0)
+	for ; !r.client.hasEnded && waited < 2*outage; waited += step {
+		r.send(mux.KindPong, 0, nil)
+		r.pass(step)
+	}
+	if waited < outage || waited > outage+2*step {
+		t.Errorf("the link is given up %v after the spare's first answer", waited)
+	}
+}
+
+func TestLinkThatNeverConnectsIsReplaced(t *testing.T) {
+	r := newRig(t)
+	first := r.link
+	r.pass(r.Timeouts.Link)
+	r.connect()
+	r.pass(sweepEvery)
+	r.answer(keep.OK + anchor(1, 0))
+	if !first.isClosed || r.metrics[Sessions] != 1 {
+		t.Errorf("the metrics are %v", r.metrics)
+	}
+}
+
+func TestKernelAloneJudgesServersWithoutPings(t *testing.T) {
+	for _, lacksLinks := range []bool{false, true} {
+		r := newRig(t)
+		r.server, r.lacksLinks = new(socket), lacksLinks
+		if lacksLinks {
+			r.link.Fail(ErrNoLinks)
+			r.own.Connected(r.server)
+		} else {
+			r.link.Connected(r.server, 0)
+		}
+		r.EndTurn()
+		sent := len(r.server.out)
+		r.pass(10 * time.Second)
+		if r.server.hasEnded || len(r.server.out) > sent || r.metrics[SilentLinks] > 0 {
+			t.Errorf("own link %v: a quiet server is pinged or given up", lacksLinks)
+		}
+		r.server.unacknowledged = r.Timeouts.Unreachable
+		r.pass(r.Timeouts.pingPeriod())
+		if !r.server.hasEnded || r.metrics[DeadLinks] != 1 {
+			t.Errorf("own link %v: an unreachable server is kept", lacksLinks)
+		}
+	}
+}
+
+func TestWaitingSessionsShareOneLimit(t *testing.T) {
+	const count = 2 * readAheadMax / DetachedAheadMax
+	r, piece, buffered := newRig(t), make([]byte, ReadMax), 0
+	for range count {
+		client := new(socket)
+		s := r.Admit(client, netip.AddrPort{}, Entry{}, 0)
+		s.loggedIn = true
+		for !s.paused {
+			client.in = piece
+			s.Serve(true)
+		}
+		buffered += s.requests.Unread()
+	}
+	if buffered < readAheadMax || buffered > readAheadMax+count*(aheadMax+ReadMax) {
+		t.Errorf("the sessions buffer %d MiB", buffered>>20)
+	}
+	if r.surplus != 0 {
+		t.Errorf("requests have taken %d bytes from the limit of held replies", r.surplus)
+	}
+	r.Close()
+	if r.readAhead != 0 {
+		t.Errorf("%d bytes are still charged", r.readAhead)
+	}
+}
+
+func TestForwardingAllocatesNothing(t *testing.T) {
+	r := liveRig(t, anchor(1, 0))
+	point := keep.Checkpoint{Flags: keep.Covered}
+	var reply []byte
+	allocations := testing.AllocsPerRun(1000, func() {
+		r.client.out, r.server.out = r.client.out[:0], r.server.out[:0]
+		r.Now += r.Timeouts.pingPeriod()
+		r.request("a")
+		point.Taken++
+		reply = point.Append(keep.AppendFrame(reply[:0], keep.KindData, []byte("A")))
+		r.send(mux.KindData, 1, reply)
+	})
+	r.expect("A", "a")
+	if allocations > 0 {
+		t.Errorf("a request and a ping cost %v allocations", allocations)
+	}
+}

@@ -1,0 +1,82 @@
+package core
+
+import (
+	"slices"
+	"time"
+)
+
+// watcher runs the watches of a pool's links, and sums them up in the metrics.
+type watcher struct {
+	pool *Pool
+	// unacknowledged lists the own links that may have sent bytes which TCP has yet to acknowledge.
+	unacknowledged []*OwnLink
+
+	pingedAt time.Duration
+	// lookAt is when the watches run next, unless a ping is due before.
+	lookAt time.Duration
+	// stall is the longest recent gap between two pings, if the process has stalled, and stallEndedAt is its end. It is
+	// remembered for stallMemory.
+	stall, stallEndedAt time.Duration
+	// silent and cutOff are this pool's shares of SilentLinks and CutOffLinks.
+	silent, cutOff int64
+}
+
+// due returns when run has something to do.
+func (r *watcher) due() time.Duration {
+	if len(r.pool.links.all)+len(r.unacknowledged) == 0 {
+		return r.pool.Now + time.Hour
+	}
+	return min(r.lookAt, r.pingedAt+r.pool.Timeouts.pingPeriod())
+}
+
+func (r *watcher) run() {
+	p := r.pool
+	if p.Now < r.due() {
+		return
+	}
+	if p.Now-r.pingedAt >= p.Timeouts.pingPeriod() {
+		r.ping()
+	}
+	for _, k := range p.links.all {
+		k.watch.judge()
+	}
+	p.links.all = slices.DeleteFunc(p.links.all, func(k *Link) bool { return k.watch.isOver() })
+	r.lookAt = p.Now + p.Timeouts.suspicion()
+	for _, k := range p.links.all {
+		r.lookAt = min(r.lookAt, p.Now+max(p.Timeouts.suspicion()-k.watch.silence(), sweepEvery))
+	}
+	r.report()
+}
+
+func (r *watcher) ping() {
+	p := r.pool
+	if gap := p.Now - r.pingedAt; gap >= max(r.stall, 2*p.Timeouts.pingPeriod()) {
+		r.stall, r.stallEndedAt = gap, p.Now
+	} else if p.Now-r.stallEndedAt > stallMemory {
+		r.stall = 0
+	}
+	r.pingedAt = p.Now
+	for _, k := range p.links.all {
+		k.watch.askKernel()
+		k.watch.ping()
+	}
+	r.unacknowledged = slices.DeleteFunc(r.unacknowledged, (*OwnLink).askKernel)
+}
+
+func (r *watcher) report() {
+	p := r.pool
+	var silent, cutOff int64
+	for _, k := range p.links.all {
+		w := &k.watch
+		if !w.isSuspect() || w.silence() < p.Timeouts.Link {
+			continue
+		}
+		silent++
+		if w.silence() >= p.Timeouts.BusyFailover || w.isUnreachable && w.silence() >= p.Timeouts.Failover {
+			cutOff++
+		}
+	}
+	p.shell.Count(SilentLinks, silent-r.silent)
+	p.shell.Count(CutOffLinks, cutOff-r.cutOff)
+	r.silent, r.cutOff = silent, cutOff
+}

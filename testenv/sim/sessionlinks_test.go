@@ -1,0 +1,98 @@
+package sim
+
+import (
+	"testing"
+	"time"
+
+	"valkey/frontend/timers"
+	"valkey/sentinel/front/core"
+)
+
+// linkedPort returns a calm fleet with one front port that has the given recovery time. The sentinels replace no
+// primary.
+func linkedPort(t *testing.T, within time.Duration) (*Fleet, *frontPort) {
+	t.Helper()
+	f := begin(t, Shape{
+		Seed: *first, Sentinels: 3, Primaries: 1, Replicas: 2, Quorum: 2, DownAfter: 30 * time.Second,
+		Timeout: time.Minute, MinSync: 1, Kept: true,
+	})
+	k := f.kept
+	k.mixed, k.haste = false, 1
+	k.unlimited, k.calm = true, true
+	k.ports = k.ports[:1]
+	clear(k.hosts)
+	p := k.ports[0]
+	p.follow(timers.Settings{DownAfter: f.Shape.DownAfter, RecoverWithin: within})
+	if !f.Until(time.Minute, func() bool { return k.seen[replyChecked] > 100 }) {
+		t.Fatal("the client gets no replies")
+	}
+	t.Cleanup(func() {
+		if f.check.failed != "" || k.seen[sessionClosed] > 0 {
+			t.Errorf("%d sessions were closed; %s", k.seen[sessionClosed], f.check.failed)
+		}
+	})
+	return f, p
+}
+
+func TestDeadLinkIsReplacedInTime(t *testing.T) {
+	const reconnection = 40 * moment
+	for _, within := range []time.Duration{800 * time.Millisecond, 1500 * time.Millisecond} {
+		f, p := linkedPort(t, within)
+		for _, isIdle := range []bool{false, true} {
+			for _, lost := range losses {
+				f.kept.resting = isIdle
+				f.Run(f.Between(time.Second, 2*time.Second))
+				old, moves := p.flows[0], p.metrics[core.Moved]
+				old.loss = lost
+				isReplaced := func() bool { return p.metrics[core.Moved] > moves && old.serverHasClosed }
+				if !f.Until(p.pool.Timeouts.Link+reconnection, isReplaced) {
+					t.Fatalf("within %v, idle %v, %+v: the link is not replaced at both ends", within, isIdle, lost)
+				}
+			}
+		}
+		if got := p.metrics[core.DeadLinks]; got != int64(2*len(losses)) {
+			t.Errorf("%d links count as dead", got)
+		}
+	}
+}
+
+func TestLivingLinkIsKept(t *testing.T) {
+	const long = 4 * time.Second
+	f, p := linkedPort(t, timers.RecoverWithinMin)
+	for _, c := range []struct {
+		name  string
+		begin func()
+	}{
+		{"busy primary", func() { f.freeze(f.primary(), long) }},
+		{"congestion", func() { p.slowTill = f.Now + long }},
+		{"stalled front port", func() { p.stalledTill = f.Now + long }},
+		{"stall and congestion", func() { p.stalledTill, p.slowTill = f.Now+long, f.Now+2*long }},
+	} {
+		c.begin()
+		isHarmed := func() bool { return p.metrics[core.Detached]+p.metrics[core.CutOffLinks] > 0 }
+		if f.Until(3*long, isHarmed) || p.metrics[core.Links] != 1 || p.metrics[core.SilentLinks] != 0 {
+			t.Fatalf("%s: the metrics are %v", c.name, p.metrics)
+		}
+	}
+}
+
+func TestCutOffFrontPortShowsItUntilThePrimaryAnswers(t *testing.T) {
+	f, p := linkedPort(t, 1500*time.Millisecond)
+	old := p.flows[0]
+	p.cutTill = f.Now + 20*time.Second
+	f.Run(1500 * time.Millisecond)
+	if !old.serverHasClosed || p.metrics[core.SilentLinks] == 0 || p.metrics[core.CutOffLinks] != 0 {
+		t.Errorf("within a failover's time: closed by the server %v, metrics %v", old.serverHasClosed, p.metrics)
+	}
+	f.Run(3 * time.Second)
+	p.clients[0].hasLeft = true // A load balancer now sends no clients.
+	p.clients[0].serve()
+	p.clients = nil
+	isReady := func() bool { return p.metrics[core.CutOffLinks] == 0 }
+	if f.Until(p.cutTill-f.Now-moment, isReady) {
+		t.Error("the port counts as ready while it is cut off")
+	}
+	if !f.Until(2*time.Second, isReady) {
+		t.Error("the port does not become ready again")
+	}
+}
