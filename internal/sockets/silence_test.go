@@ -10,18 +10,20 @@ func TestOnlyUnansweredPacketsAreSilence(t *testing.T) {
 	for name, c := range map[string]struct {
 		repeats, probes uint8
 		sentMs, heardMs uint32
+		window          uint32
 		wantMs          int64
 	}{
 		"first transmission":              {sentMs: 150, heardMs: 9000},
 		"lost packets":                    {repeats: 3, sentMs: 300, heardMs: 1700, wantMs: 1700},
 		"one loss after a long rest":      {repeats: 1, sentMs: 150, heardMs: 9000, wantMs: 350},
+		"one direction lost":              {repeats: 3, sentMs: 300, window: 1000, wantMs: 1700},
 		"closed window":                   {probes: 1, sentMs: 9000, heardMs: 5000},
 		"lost probes":                     {probes: 3, sentMs: 9000, heardMs: 5000, wantMs: 5000},
 		"a peer without room answers":     {repeats: 5, sentMs: 3000, heardMs: 2990},
 		"that answer is still on the way": {repeats: 5, sentMs: 4, heardMs: 3200},
 	} {
 		info := &unix.TCPInfo{
-			Retransmits: c.repeats, Backoff: c.repeats, Rto: 200_000 << c.repeats, Probes: c.probes,
+			Retransmits: c.repeats, Backoff: c.repeats, Rto: 200_000 << c.repeats, Probes: c.probes, Snd_wnd: c.window,
 			Last_data_sent: c.sentMs, Last_ack_recv: c.heardMs, Last_data_recv: c.heardMs,
 		}
 		if got := silenceOf(info); got.Milliseconds() != c.wantMs {

@@ -49,16 +49,20 @@ func silenceOf(info *unix.TCPInfo) time.Duration {
 	sinceSent := time.Duration(info.Last_data_sent) * time.Millisecond
 	timeout := time.Duration(info.Rto) * time.Microsecond
 	firstTimeout := timeout >> info.Backoff
+	sinceLost := timeout - firstTimeout + sinceSent // The timeout has doubled with each repetition.
 	switch {
 	case info.Probes >= lostProbes:
 		return sinceHeard
-	case info.Retransmits == 0, sinceHeard <= sinceSent+firstTimeout/2: // The last packet has been answered.
+	case info.Retransmits == 0:
+		return 0
+	case info.Snd_wnd > 0: // The peer has room, so whatever it sends is no excuse. Before Linux 5.4 the field is 0.
+		return sinceLost
+	case sinceHeard <= sinceSent+firstTimeout/2: // The last packet has been answered.
 		return 0
 	case sinceSent < firstTimeout/2: // Its answer may be on the way.
 		return 0
 	}
-	// The connection may have been idle before the first loss. The timeout has doubled with each repetition since.
-	return min(sinceHeard, timeout-firstTimeout+sinceSent)
+	return min(sinceHeard, sinceLost)
 }
 
 // DiscardOnClose makes closing a socket discard its undelivered bytes, which could otherwise arrive minutes later.
