@@ -36,6 +36,8 @@ const (
 	// SilenceMax is how long a server keeps a link on which pings have stopped, although TCP works. It cannot tell a
 	// stalled front port from a proxy that forwards nothing.
 	SilenceMax = time.Minute
+	// pongBacklogMax is the length of an unsent batch beyond which Responder.Sweep adds nothing to it.
+	pongBacklogMax = 4 * shareMax
 	// sweepGapMax is the most that the time between two calls of Responder.Sweep counts. The server was busy for the rest.
 	sweepGapMax = 200 * time.Millisecond
 )

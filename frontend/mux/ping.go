@@ -47,17 +47,15 @@ func (f *Frame) Silence() time.Duration { return duration(f.Value) }
 // Responder is a server's part in watching a link. It sends nothing before the first ping, so a front port that knows
 // no pings gets no pong. The zero value is ready for use.
 type Responder struct {
-	last Ping
-	// hasHeard is set if bytes have arrived since the last Sweep.
-	hasHeard bool
-	sweptAt  time.Duration
+	last             Ping
+	heardAt, sweptAt time.Duration
 	// silence is the time since bytes have arrived, and sincePong that since a pong was sent. Both leave out the time for
 	// which the server has not looked.
 	silence, sincePong time.Duration
 }
 
 // Hear records that bytes have arrived.
-func (r *Responder) Hear() { r.hasHeard = true }
+func (r *Responder) Hear(now time.Duration) { r.heardAt, r.silence = now, 0 }
 
 // Answer handles a frame of KindPing.
 func (r *Responder) Answer(o *Outbox, f *Frame) {
@@ -66,7 +64,6 @@ func (r *Responder) Answer(o *Outbox, f *Frame) {
 		Period:      duration(binary.BigEndian.Uint32(f.Bytes[nameBytes:])),
 		Unreachable: duration(binary.BigEndian.Uint32(f.Bytes[nameBytes+4:])),
 	}
-	r.silence = 0
 	r.pong(o)
 }
 
@@ -88,11 +85,8 @@ func (r *Responder) Sweep(o *Outbox, now time.Duration) (hasSent bool) {
 		return false
 	}
 	r.sincePong += step
-	r.silence += step
-	if r.hasHeard {
-		r.silence, r.hasHeard = 0, false
-	}
-	if isPiledUp := o.Len() > 4*shareMax; isPiledUp || r.sincePong < r.last.Period {
+	r.silence += min(step, now-r.heardAt)
+	if o.Len() > pongBacklogMax || r.sincePong < r.last.Period {
 		return false
 	}
 	r.pong(o)

@@ -93,7 +93,8 @@ func (l *Loop) readLink(k *link) {
 	if l.linkInput == nil {
 		l.linkInput = make([]byte, linkReadMax)
 	}
-	k.responder.Hear() // Part of a TLS record counts too, though it yields no bytes yet.
+	// Part of a TLS record counts too, though it yields no bytes yet.
+	k.responder.Hear(time.Duration(l.turnBegan.Load()))
 	piece := l.linkInput[:l.read(k.conn, l.linkInput)]
 	// A frame can fill the current batch of requests and so make it run. That may close any connection, including this
 	// link.

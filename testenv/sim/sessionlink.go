@@ -49,7 +49,7 @@ func (l *hostLink) read() {
 	}
 	l.isAccepted = true
 	for piece := l.arriving(&l.up, math.MaxInt); len(piece) > 0; {
-		l.responder.Hear()
+		l.responder.Hear(l.port.k.f.Now)
 		frame, rest, err := l.frames.Next(piece)
 		if frame != nil {
 			err = l.take(frame)
