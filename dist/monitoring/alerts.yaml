@@ -1,4 +1,4 @@
-# Prometheus alert rules for servers and sentinels that are scraped on http-port. See docs/monitoring.md.
+# Prometheus alert rules for servers, sentinels and front ports that are scraped on http-port. See docs/monitoring.md.
 groups:
   - name: valkey-servers
     rules:
@@ -182,3 +182,17 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} keeps being stalled, and judges nothing"
+  - name: valkey-front-ports
+    rules:
+      - alert: ValkeyFrontLinkSilent
+        # A failover or a long command silences the links too, but not for so long.
+        expr: redis_front_silent_links > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The front port {{ $labels.instance }} gets no answer from the primary"
+      - alert: ValkeyFrontLinkDropped
+        expr: increase(redis_front_dead_links_total[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The front port {{ $labels.instance }} has given up a silent connection; check firewalls, NAT and proxies"

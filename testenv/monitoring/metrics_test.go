@@ -19,8 +19,8 @@ import (
 
 const shipped = "../../dist/monitoring/"
 
-// scrapes returns the metrics of every kind of process: a strict fleet after a failover, a cluster node, a sentinel of
-// a strict cluster, and a sentinel whose primaries have hostile names.
+// scrapes returns the metrics of every kind of process: a strict fleet after a failover, its front port, a cluster
+// node, a sentinel of a strict cluster, and a sentinel whose primaries have hostile names.
 func scrapes(t *testing.T) (all []string) {
 	t.Helper()
 	f, old := startFleet(t, true)
@@ -39,6 +39,11 @@ func scrapes(t *testing.T) (all []string) {
 			replica.Addr+`"} 1`),
 		await(t, next.URL("/metrics"), 200, "redis_connected_slave_lag_bytes"),
 		await(t, replica.URL("/metrics"), 200, `redis_db_keys{db="db0"} 1`))
+
+	frontHTTP := must(testenv.FreePort())
+	testenv.Spawn(t, exec.Command(testenv.Ours.Tool(t, "valkey-sentinel"), "front", "--name", ha.Name,
+		"--sentinels", f.Sentinels[0].Addr, "--port", must(testenv.FreePort()), "--http-port", frontHTTP))
+	all = append(all, await(t, "http://127.0.0.1:"+frontHTTP+"/metrics", 200, "redis_front_silent_links 0"))
 
 	port := must(testenv.FreePort())
 	node := testenv.Ours.StartNode(t, "--http-port", port)

@@ -101,3 +101,16 @@ tests:
           - {labels: '{alertname="ValkeySlotsUnserved",shard_cluster="holed"}', value: 1}
           - {labels: '{alertname="ValkeyShardsDisagree",shard_cluster="split"}', value: 1}
           - {labels: '{alertname="ValkeyClusterAtRisk",shard_cluster="walled"}', value: 1}
+  # A front port's links are also silent during a long command, and a reload resets its counters.
+  - interval: 15s
+    input_series:
+      - {series: 'redis_front_silent_links{job="v",instance="cut-off"}', values: 0x30 1x9}
+      - {series: 'redis_front_silent_links{job="v",instance="busy"}', values: 0x38 1 1}
+      - {series: 'redis_front_dead_links_total{job="v",instance="forgotten"}', values: 0x30 1x9}
+      - {series: 'redis_front_dead_links_total{job="v",instance="reloaded"}', values: 3x30 0x9}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="ValkeyFrontLinkSilent",instance="cut-off"}', value: 1}
+          - {labels: '{alertname="ValkeyFrontLinkDropped",instance="forgotten"}', value: 1}
