@@ -1,0 +1,104 @@
+//go:build e2e
+
+package ha_test
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"sync/atomic"
+	"testing"
+
+	"valkey/frontend/resp"
+	"valkey/testenv"
+	"valkey/testenv/ha"
+)
+
+// serveEach listens on a new port, and calls handle for each connection. All are closed when the test ends.
+func serveEach(t *testing.T, handle func(net.Conn)) (address string) {
+	t.Helper()
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { l.Close() })
+	go func() {
+		for c, err := l.Accept(); err == nil; c, err = l.Accept() {
+			context.AfterFunc(t.Context(), func() { c.Close() })
+			go handle(c)
+		}
+	}()
+	return l.Addr().String()
+}
+
+// forgetfulProxy forwards to a server, but never the end of a connection. Raising up or down makes the present
+// connections discard that direction.
+type forgetfulProxy struct{ up, down atomic.Int64 }
+
+func (p *forgetfulProxy) start(t *testing.T, server string) (address string) {
+	t.Helper()
+	forward := func(to, from net.Conn, era *atomic.Int64) {
+		born, buf := era.Load(), make([]byte, 64<<10)
+		for n, err := from.Read(buf); err == nil; n, err = from.Read(buf) {
+			if era.Load() == born {
+				_, _ = to.Write(buf[:n]) // A failure is one more silence.
+			}
+		}
+	}
+	return serveEach(t, func(near net.Conn) {
+		far, err := net.Dial("tcp", server)
+		if err != nil {
+			return
+		}
+		context.AfterFunc(t.Context(), func() { far.Close() })
+		go forward(near, far, &p.down)
+		forward(far, near, &p.up)
+	})
+}
+
+// frontBehind starts a front port whose only sentinel is a fake that names address.
+func frontBehind(t *testing.T, address string) *ha.Node {
+	t.Helper()
+	host, port, _ := net.SplitHostPort(address)
+	sentinel := serveEach(t, func(c net.Conn) {
+		in := resp.NewReader(c)
+		for v, err := in.Read(); err == nil; v, err = in.Read() {
+			reply := []string{host, port}
+			if v.Elems[1].Str == "MASTER" {
+				reply = []string{"down-after-milliseconds", "60000", "recover-within-milliseconds", "800"}
+			}
+			_, _ = c.Write(resp.AppendCommand(nil, reply...)) // The next read shows a failure.
+		}
+	})
+	front := startFront(t, "", "--keep-sessions", "--name", ha.Name, "--sentinels", sentinel)
+	says(t, front, "PONG", "PING")
+	return front
+}
+
+func TestSessionsOutlastAProxyThatStopsForwarding(t *testing.T) {
+	t.Parallel()
+	fleet := ha.Start(t, ha.Options{Strict: true, Lines: "io-threads 2\n"})
+	primary := fleet.Settle(t)
+	var proxy forgetfulProxy
+	f := keptFleet{fleet, t, frontBehind(t, proxy.start(t, primary.Addr))}
+	counter, subscriber, worker := f.connect("PING => PONG"), f.connect("SUBSCRIBE c => c"), f.connect("BLPOP q 0")
+	for i, direction := range []*atomic.Int64{&proxy.up, &proxy.down, &proxy.up} {
+		direction.Add(1)
+		counter.play(fmt.Sprint("INCR n => ", i+1))
+		says(t, primary, "<nil>", "PUBLISH", "c", fmt.Sprint("message", i))
+		subscriber.play(fmt.Sprint("=> message", i))
+	}
+	counter.play("RPUSH q job => 1")
+	worker.play("=> job")
+}
+
+func TestBlockedPopOfADeadLinkTakesNothing(t *testing.T) {
+	t.Parallel()
+	server := &ha.Node{Name: "server", Addr: testenv.Start(t).Addr}
+	var proxy forgetfulProxy
+	keptFleet{t: t, front: frontBehind(t, proxy.start(t, server.Addr))}.connect("BLPOP q 0")
+	says(t, server, "blocked_clients:1", "INFO", "clients")
+	proxy.up.Add(1)
+	proxy.down.Add(1)
+	says(t, server, "\nblocked_clients:0", "INFO", "clients")
+}
