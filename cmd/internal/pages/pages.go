@@ -121,6 +121,7 @@ func frontOptions() manual.Section {
 		option("--port", "<port>", "The port for clients."),
 		option("--bind", "<list>", "The IP addresses to listen on, with commas between (127.0.0.1)."),
 		option("--wait-milliseconds", "<ms>", "How long a client waits for a primary before it gets an error (5000). "+
+			"By default it follows the sentinels' recover-within-milliseconds, if they have one. "+
 			"In strict mode a kept session by default outlasts down-after-milliseconds."),
 		option("--maxclients", "<n>", "Maximum number of clients, waiting ones included (10000)."),
 		option("--io-threads", "<n>", "Number of threads that forward, also for kept sessions (1)."),
