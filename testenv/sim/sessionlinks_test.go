@@ -63,7 +63,7 @@ func TestLivingLinkIsKept(t *testing.T) {
 		name  string
 		begin func()
 	}{
-		{"busy primary", func() { f.freeze(f.primary(), long) }},
+		{"busy primary", func() { f.occupy(f.primary(), long) }},
 		{"congestion", func() { p.slowTill = f.Now + long }},
 		{"stalled front port", func() { p.stalledTill = f.Now + long }},
 		{"stall and congestion", func() { p.stalledTill, p.slowTill = f.Now+long, f.Now+2*long }},

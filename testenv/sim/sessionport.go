@@ -32,7 +32,7 @@ type frontPort struct {
 func newFrontPort(k *keptSessions, sentinel *node) *frontPort {
 	p := &frontPort{k: k, sentinel: sentinel}
 	p.pool = core.NewPool(p, name(0))
-	p.follow(timers.Settings{DownAfter: k.f.Shape.DownAfter})
+	p.follow(timers.Settings{DownAfter: k.f.Shape.DownAfter, RecoverWithin: k.f.Shape.RecoverWithin})
 	p.pool.Now = k.f.Now + 1
 	p.pool.Reroute(errors.New("no sentinel has answered"))
 	return p
