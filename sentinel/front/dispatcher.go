@@ -114,8 +114,8 @@ func (d *dispatcher) admit(client net.Conn) (taken bool) {
 	return true
 }
 
-// probe returns core.ErrNoSessions if the primary does not support kept sessions, which survive a failover. That must be
-// known before the client's TLS handshake, because the port passes TLS through to such a server undecrypted.
+// probe returns core.ErrNoSessions if the primary does not support kept sessions, which survive a failover. That must
+// be known before the client's TLS handshake, because the port passes TLS through to such a server undecrypted.
 func (d *dispatcher) probe(r *route, from core.Entry, limit time.Duration) error {
 	known := r.support.Load()
 	if known == nil || !known.keeps && time.Since(known.askedAt) > probeEvery {

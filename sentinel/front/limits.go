@@ -27,8 +27,8 @@ const (
 	// logEvery is the minimum interval between log lines about clients that were turned away.
 	logEvery = 10 * time.Second
 
-	// lingeringMax limits how many refused clients at a time stay connected (for core.LingerMax) to read the error. Further
-	// ones are closed at once.
+	// lingeringMax limits how many refused clients at a time stay connected (for core.LingerMax) to read the error.
+	// Further ones are closed at once.
 	lingeringMax = 64
 	// reservedFiles is the number of file descriptors set aside in addition to the two for each client.
 	reservedFiles = 256
