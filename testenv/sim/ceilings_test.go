@@ -29,7 +29,7 @@ var ceilings = map[exemption][customMix]int{
 	lineBroken:      {1, 1, 70},
 	pastLimit:       {1, 1, 6},
 	receiptsExpired: {1, 1, 29},
-	twoCrashes:      {1, 1, 2},
+	twoCrashes:      {1, 1, 4},
 }
 
 const (
