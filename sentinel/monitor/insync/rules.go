@@ -307,12 +307,14 @@ func (v *Situation) doesWithout(run string) bool {
 // decides who is silent, since this sentinel may be the one that is cut off.
 func (v *Situation) fault(m syncset.Member) string {
 	s := v.process(m.Run)
+	// The primary goes on leading while the next set is on its way to it.
+	primaryDecides := v.isLeader(v.Primary) && v.Primary.Report.State == syncset.Leading
 	switch {
 	case s != nil && !s.fit():
 		return "may not be promoted"
 	case v.Leads() && slices.Contains(v.Primary.Report.Silent, m.Run):
 		return "does not acknowledge"
-	case !v.Leads() && (s == nil || !s.Answers || s.Gone):
+	case !primaryDecides && (s == nil || !s.Answers || s.Gone):
 		return "is gone"
 	case s != nil && s.Stranded && s.Report.Last.Primary().Run == m.Run:
 		// The member failed to commit as the primary, and has not yet received a successor's in-sync set.

@@ -76,7 +76,10 @@ func TestNext(t *testing.T) {
 		"both are silent":       {func(v *scene) { v.a.Report.Silent = []string{"b", "c"} }, ""},
 		"the minimum is two":    {func(v *scene) { v.a.Report.Silent, v.a.Report.Min = []string{"b"}, 2 }, ""},
 		"a member is slow":      {func(v *scene) { v.a.Report.Slow = []string{"b"} }, "a c"},
-		"and the other is silent": {func(v *scene) {
+		"a newcomer still looks down": {func(v *scene) {
+			v.a.Report.Last.Number, v.c.Gone = number(1), true
+		}, ""},
+		"one is slow, and one silent": {func(v *scene) {
 			v.a.Report.Slow, v.a.Report.Silent = []string{"b"}, []string{"c"}
 		}, "a b"},
 		"the other lacks its record": {func(v *scene) {
