@@ -75,6 +75,7 @@ type Identity struct{ Run, Data string }
 //  4. A position never goes back: a replica refuses a full sync that is older than its data, or does not descend from
 //     it ([Server.Welcomes]). So redirecting servers can interrupt service, but destroys nothing. The exceptions are a
 //     claim that an operator has forced, and writes that the group has told the server to give up ([syncset.Yield]).
+//     A replica may also drop the end of its stream for a primary with a later set, if that end has changed no data.
 //  5. After pledging to a claim, the server takes no set of a lower claim ([Server.Pledge]). So a group that has the
 //     pledge of every member knows that the previous group can promote none of them.
 //
