@@ -9,5 +9,5 @@ valkey:
     ansible_user: root # or a user with sudo
     valkey_packages: "{{ playbook_dir }}/../../bin/packages"
     valkey_password: "{{ lookup('ansible.builtin.env', 'VALKEYCLI_AUTH') }}" # or from a vault
-    valkey_strict: true
+    valkey_exactly_once: true # for clients of port 6400, a single fault is only a pause
     valkey_replicate_acl: true # users that are added on the primary survive a failover

@@ -6,8 +6,11 @@ valkey_password: ""
 # The password of the sentinels, for clients and each other.
 valkey_sentinel_password: "{{ valkey_password }}"
 
+# A single fault is only a pause for the clients of a front port, and each command runs once. It gives strict mode, the
+# AOF, a recovery time, and a front port on each machine.
+valkey_exactly_once: false
 # Strict mode, in which no acknowledged write is lost.
-valkey_strict: false
+valkey_strict: "{{ valkey_exactly_once | bool }}"
 # The number of shards. More than one needs valkey_strict and cluster clients. The group is cut in its order into equal
 # parts of three or more machines, and only the first part runs sentinels.
 valkey_shards: 1
@@ -31,11 +34,11 @@ valkey_tls_key: ""
 valkey_config: {}
 # The same for sentinels, such as {http-port: 28379, sentinel consistent-reads: "yes"}.
 valkey_sentinel_config: {}
-# The sentinels' settings for the primary, such as {crash-after-milliseconds: 200}.
+# The sentinels' settings for the primary, such as {recover-within-milliseconds: 800}.
 valkey_primary_config: {}
 
-# A port on each machine that leads any client to the primary, and keeps its session in a planned failover. 0 is none.
-valkey_front_port: 0
+# A port on each machine that leads any client to the primary, and keeps its session. 0 is none.
+valkey_front_port: "{{ 6400 if valkey_exactly_once | bool else 0 }}"
 # More options of valkey-sentinel front, such as "--http-port 8400".
 valkey_front_options: ""
 

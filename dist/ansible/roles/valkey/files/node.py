@@ -35,7 +35,10 @@ CERTIFICATES = "(certificates)"
 ISOLATION = "sentinel close-when-isolated"
 # The same holds for this directive of the server, which releases up to 0.5.0 do not know.
 SET_ASIDE = "set-aside"
-# After a crash has been detected, the front port lets its clients wait this much longer for the failover.
+# Releases up to 0.6.0 do not know this setting for a primary. Their packages also lack the file below.
+RECOVERY_TIME = "recover-within-milliseconds"
+EXACTLY_ONCE_FILE = "/usr/share/valkey/exactly-once/sentinel.conf"
+# Without a recovery time, the front port lets its clients wait this much longer than the detection of a crash takes.
 FAILOVER_MS = 10000
 # With these, sentinels accept the host names that servers announce, and pass them on to clients.
 BY_NAME = ["sentinel resolve-hostnames", "sentinel announce-hostnames"]
@@ -276,8 +279,21 @@ class Node:
             if found["variable"] == self.settings["server"].get(key):
                 self.files["server"].set(key, *found["values"])
 
+    def packages_know_recovery_time(self):
+        if self.outdated():
+            return EXACTLY_ONCE_FILE in run("dpkg-deb", "--contents", f"{self.wanted['packages']}/valkey-sentinel.deb")
+        return os.path.exists(EXACTLY_ONCE_FILE)
+
+    def check_recovery_time(self):
+        """Refuses what would keep a sentinel from starting again."""
+        if RECOVERY_TIME not in self.wanted["primary"] or "sentinel" not in self.services:
+            return
+        if not self.packages_know_recovery_time():
+            raise Failure(f"valkey_exactly_once and {RECOVERY_TIME} need packages newer than release 0.6.0")
+
     def prepare(self):
         """Lets running services accept what the next steps bring. That needs no healthy fleet."""
+        self.check_recovery_time()
         keep_cli(f"{self.wanted['packages']}/valkey-tools.deb" if self.outdated() or self.new else None)
         if self.wanted["cluster"]:
             self.shards.check_release()
@@ -363,6 +379,8 @@ class Node:
                 shutil.rmtree(file.path + ".quorum", ignore_errors=True)  # The sentinels form a group from their files.
             pending = {key: value for key, value in self.pending(service).items()
                        if not file.exists or key not in LIVE_ONLY}
+            if is_running("server") and self.outdated():  # The sentinel starts before the new packages are installed.
+                pending.pop(f"sentinel {RECOVERY_TIME} {self.name}", None)
             for key, value in pending.items():
                 for each in self.for_all_shards(file, key):
                     self.edit(file, each, value)
@@ -487,9 +505,9 @@ class Node:
         if int(front["port"]) == 0:
             return ""
         wait_ms = int(self.wanted["primary"]["down-after-milliseconds"]) + FAILOVER_MS
+        wait = [] if int(self.wanted["primary"].get(RECOVERY_TIME, 0)) else ["--wait-milliseconds", wait_ms]
         options = ["--keep-sessions", "--sentinels", self.fleet.endpoints("sentinel"), "--port", front["port"],
-                   "--bind", f"127.0.0.1,{self.address}", "--wait-milliseconds", wait_ms,
-                   *self.fleet.tls_options(), front["options"]]
+                   "--bind", f"127.0.0.1,{self.address}", *wait, *self.fleet.tls_options(), front["options"]]
         return conffile.environment(OPTIONS=as_text(options), VALKEY_FRONT_SENTINEL_AUTH=self.fleet.passwords["sentinel"])
 
     def front_differs(self):

@@ -7,7 +7,24 @@
   run_once: true
   vars:
     named: "{{ valkey_config | combine(valkey_sentinel_config, valkey_primary_config) | map('lower') | list }}"
+    recovery_time: "{{ valkey_primary_config['recover-within-milliseconds'] | default(0) }}"
+    needed: "{{ valkey_exactly_once_settings.server | combine(valkey_exactly_once_settings.primary) | list }}"
+    switched_off: >-
+      {{ valkey_config | combine(valkey_primary_config) | dict2items | selectattr('value', 'match', '(?i)(0|no|false)$')
+         | map(attribute='key') | map('lower') | intersect(needed)
+         + ([] if valkey_strict | bool else ['valkey_strict']) + ([] if valkey_front_port | int else ['valkey_front_port']) }}
   loop:
+    - about: exactly once with shards
+      holds: "{{ not valkey_exactly_once | bool or valkey_shards | int == 1 }}"
+      otherwise: >-
+        valkey_exactly_once needs a front port, which leads to one shard only. In its place, set valkey_strict, and
+        recover-within-milliseconds in valkey_primary_config.
+    - about: exactly once
+      holds: "{{ not valkey_exactly_once | bool or switched_off | length == 0 }}"
+      otherwise: valkey_exactly_once needs what these settings switch off, so remove them - {{ switched_off | join(', ') }}
+    - about: recovery time
+      holds: "{{ recovery_time is match('(0|[5-9][0-9]{2}|[1-9][0-9]{3,})$') and recovery_time | int <= 3600000 }}"
+      otherwise: recover-within-milliseconds must be a number from 500 to 3600000.
     - about: machines
       holds: "{{ valkey_machines | length >= 3 and ansible_play_hosts_all | difference(valkey_machines) | length == 0 }}"
       otherwise: The group {{ valkey_group }} must have three or more machines, and all hosts of the play.

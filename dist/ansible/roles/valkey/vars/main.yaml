@@ -44,6 +44,14 @@ valkey_primary_settings:
   down-after-milliseconds: 5000
   failover-timeout: 60000
 
+# A test holds these to configs/exactly-once.
+valkey_exactly_once_settings:
+  server:
+    appendonly: "yes"
+    min-sync-replicas: 1
+  primary:
+    recover-within-milliseconds: 1500
+
 # The input of files/node.py.
 valkey_wanted:
   host: "{{ inventory_hostname }}"
@@ -77,6 +85,7 @@ valkey_wanted:
   version: "{{ (valkey_server_debs | first | basename).split('_')[1] }}"
   server: >-
     {{ valkey_server_settings
+       | combine(valkey_exactly_once_settings.server if valkey_exactly_once | bool else {})
        | combine({'replicate-acl': true} if valkey_replicate_acl | bool else {})
        | combine(valkey_tls_settings | combine({'tls-port': valkey_port}) if valkey_tls | bool else {})
        | combine(valkey_point_in_time_settings if valkey_point_in_time_seconds | int > 0 else {})
@@ -85,7 +94,10 @@ valkey_wanted:
     {{ {'port': valkey_sentinel_port}
        | combine(valkey_tls_settings | combine({'tls-port': valkey_sentinel_port}) if valkey_tls | bool else {})
        | combine(valkey_sentinel_config) }}
-  primary: "{{ valkey_primary_settings | combine(valkey_primary_config) }}"
+  primary: >-
+    {{ valkey_primary_settings
+       | combine(valkey_exactly_once_settings.primary if valkey_exactly_once | bool else {})
+       | combine(valkey_primary_config) }}
 
 # Directives that the role or the fleet keeps.
 valkey_reserved: [
