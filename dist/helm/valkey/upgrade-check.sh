@@ -3,6 +3,10 @@
 # so it cannot use the scripts of the ConfigMap.
 set -eu
 trap 'exit 1' TERM
+if [ -n "${NEEDS_RECOVERY_TIME:-}" ] && ! grep -qa recover-within-milliseconds "$(command -v valkey-sentinel)"; then
+	echo "exactlyOnce and a recovery time need an image newer than release 0.6.0" >&2
+	exit 1
+fi
 VALKEYCLI_AUTH=$(cat /secret/password 2>/dev/null) || { echo "Not checked: the secret has no password yet."; exit 0; }
 export VALKEYCLI_AUTH
 tls=

@@ -20,7 +20,10 @@ tls:
   existingSecret: ""
   requireClientCertificates: false
 
-# Strict mode, in which no acknowledged write is lost. docs/kubernetes.md says how to switch it in a running fleet.
+# A single fault is only a pause for the clients of the front ports, and each command runs once. It gives strict mode,
+# the AOF and a recovery time.
+exactlyOnce: false
+# Strict mode, in which no acknowledged write is lost. exactlyOnce implies it.
 strict: false
 # Users that are added on the primary reach its replicas.
 replicateAcl: false
@@ -55,6 +58,9 @@ server:
 
 sentinel:
   replicas: 3
+  # How long a single fault may hold a client, from 500 up. With 0 it is that of exactlyOnce, or else there is none.
+  recoverWithinMilliseconds: 0
+  # With a recovery time, this is only for a primary that is busy with a command.
   downAfterMilliseconds: 5000
   failoverTimeoutMilliseconds: 60000
   # More lines for sentinel.conf, such as "sentinel consistent-reads yes".

@@ -17,6 +17,8 @@ if valkey-sentinel --help 2>&1 | grep -q -e --drain-milliseconds; then set -- "$
 # Clients wait out the failover after a crash, but no longer than the hour that the option allows.
 wait_ms=$((down_after_ms + 10000))
 [ $wait_ms -le 3600000 ] || wait_ms=3600000
+# With a recovery time, the front port knows its wait from the sentinels.
+[ -n "$recovery_ms" ] || set -- "$@" --wait-milliseconds $wait_ms
 # shellcheck disable=SC2086
 exec valkey-sentinel front --sentinels "$(echo "$sentinels" | tr ' ' ,)" --name "$name" --bind $bind --port 6379 \
-	--wait-milliseconds $wait_ms $tls "$@"
+	$tls "$@"

@@ -15,6 +15,19 @@ candidates() {
 	echo "${servers%% *}"
 }
 
+# declared_lines prints the chart's settings. Releases up to 0.6.0 do not start with a recovery time, so a container
+# that restarts within its upgrade goes without.
+declared_lines() {
+	if [ -z "$recovery_ms" ] || grep -qa recover-within-milliseconds "$(command -v valkey-sentinel)"; then
+		cat /config/sentinel.conf
+	elif [ -z "${NEEDS_RECOVERY_TIME:-}" ]; then
+		grep -v '^sentinel recover-within-milliseconds ' /config/sentinel.conf
+	else
+		echo "exactlyOnce and a recovery time need an image newer than release 0.6.0" >&2
+		exit 1
+	fi
+}
+
 # prepare writes the file with which the sentinel starts. It may wait long for the other pods.
 prepare() {
 	introduce_password
@@ -32,7 +45,7 @@ prepare() {
 	fi
 	{
 		if is_after_0_4; then echo "sentinel close-when-isolated yes"; fi
-		cat /config/sentinel.conf
+		declared_lines
 		printf '\nsentinel announce-ip %s\nsentinel auth-pass %s %s\n' "$me" "$name" "$(quoted "$password")"
 		secret_lines 26379
 	} >"$settings"

@@ -57,6 +57,32 @@ drop_history() {
 	rm /data/adopted.rdb
 }
 
+# sync_minimum FILE prints the min-sync-replicas that holds in it.
+sync_minimum() { tr -d "\"'" <"$1" | awk 'tolower($1) == "min-sync-replicas" { last = $2 } END { print last + 0 }'; }
+
+# set_sync_minimum ROLE NUMBER sets it on the running servers that have that role.
+set_sync_minimum() {
+	for host in $servers; do
+		if send "$host" 6379 role | grep -qx "$1"; then
+			echo "min-sync-replicas $2 for $host: $(send "$host" 6379 config set min-sync-replicas "$2")"
+		fi
+	done
+}
+
+# introduce_mode passes a switch of strict mode on to the running servers, because a strict primary needs strict
+# replicas. So it begins on the replicas, one of which takes over when the primary's pod is replaced. It ends on the
+# primary first.
+introduce_mode() {
+	[ -s "$applied" ] || return 0
+	former=$(sync_minimum "$applied") minimum=$(sync_minimum "$settings")
+	if [ "$former" = 0 ] && [ "$minimum" != 0 ]; then
+		set_sync_minimum slave "$minimum"
+	elif [ "$former" != 0 ] && [ "$minimum" = 0 ]; then
+		set_sync_minimum master 0
+		set_sync_minimum slave 0
+	fi
+}
+
 # upstream prints the arguments of replicaof, or nothing for a primary.
 upstream() {
 	if [ ! -f $conf ]; then
@@ -95,6 +121,7 @@ prepare() {
 
 	if [ -f /data/adopted.rdb ] || has_foreign_set; then drop_history; fi
 	introduce_password
+	introduce_mode
 	follow=$(upstream)
 	[ "$(value_of replicate-acl "$settings")" != yes ] || declare_users
 	logins=

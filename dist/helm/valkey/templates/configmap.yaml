@@ -1,3 +1,4 @@
+{{- if .Values.exactlyOnce }}{{ include "valkey.checkExactlyOnce" . }}{{ end -}}
 apiVersion: v1
 kind: ConfigMap
 metadata:

@@ -47,6 +47,9 @@ spec:
           env:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: POD_DOMAIN, value: {{ include "valkey.domain" $it }}}
+            {{- if and (eq $component "sentinel") (include "valkey.recoveryTime" $) }}
+            - {name: NEEDS_RECOVERY_TIME, value: "yes"}
+            {{- end }}
           ports:
             - {name: {{ $component }}, containerPort: {{ $port }}}
             - {name: http, containerPort: 8379}

@@ -46,6 +46,10 @@ spec:
       containers:
         - name: upgrade-check
           {{- include "valkey.containerBasics" $like | nindent 10 }}
+          {{- if include "valkey.recoveryTime" . }}
+          env:
+            - {name: NEEDS_RECOVERY_TIME, value: "yes"}
+          {{- end }}
           volumeMounts:
             - {name: secret, mountPath: /secret, readOnly: true}
             {{- if (.Values.tls).existingSecret }}
