@@ -201,7 +201,9 @@ func TestComposeDemo(t *testing.T) {
 	if _, err := exec.LookPath("docker-compose"); err != nil && exec.Command("docker", "compose", "version").Run() != nil {
 		t.Skip("SKIPPED: Compose is not installed")
 	}
-	if out, err := exec.Command("../../dist/compose-demo").CombinedOutput(); err != nil {
-		t.Errorf("%v\n%s", err, out)
+	for _, option := range []string{"EXACTLY_ONCE=0", "EXACTLY_ONCE=1"} {
+		if out, err := exec.Command("env", option, "../../dist/compose-demo").CombinedOutput(); err != nil {
+			t.Errorf("%s: %v\n%s", option, err, out)
+		}
 	}
 }
