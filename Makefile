@@ -25,6 +25,7 @@ FROM      ?=
 FOLDER    ?=
 ONLY      ?=
 STRICT    ?=
+EXACTLY_ONCE ?=
 SHARDS    ?=
 COUNT     ?= 10
 BENCH     ?= .
@@ -237,12 +238,12 @@ bench: build ## Go benchmarks; the server under load, beside an empty one, VALKE
 
 # What a fleet runs: ours, or the programs in VALKEY=<folder>.
 FLEET := go run ./tools/fleet -bin $(if $(VALKEY),$(abspath $(VALKEY)),bin -http -shipped) $(if $(filter-out 0,$(STRICT)),-strict) \
-	$(if $(SHARDS),-shards $(SHARDS)) $(ARGS)
+	$(if $(filter-out 0,$(EXACTLY_ONCE)),-exactly-once) $(if $(SHARDS),-shards $(SHARDS)) $(ARGS)
 
 .PHONY: fleet-tool up down status failover-demo maintenance-demo crash-demo
 fleet-tool:
 	@go build -v -o /dev/null ./tools/fleet $(PROGRESS)
-up: $(if $(VALKEY),,build) fleet-tool ## start a primary, two replicas, three sentinels and a front port here, in .fleet/ (STRICT=1: in strict mode, with quick detection; SHARDS=3: a strict cluster)
+up: $(if $(VALKEY),,build) fleet-tool ## start a primary, two replicas, three sentinels and a front port here, in .fleet/ (EXACTLY_ONCE=1: a fault is only a pause; STRICT=1: in strict mode, with quick detection; SHARDS=3: a strict cluster)
 	@$(FLEET) up
 status: ## say who is what in the fleet
 	@$(FLEET) status
@@ -250,7 +251,7 @@ failover-demo: $(if $(VALKEY),,build) fleet-tool ## kill the fleet's primary und
 	@$(FLEET) failover-demo
 maintenance-demo: build fleet-tool ## restart each of the fleet's servers under ordinary clients, and count their errors
 	@$(FLEET) maintenance
-crash-demo: build fleet-tool ## kill the primary of a temporary strict fleet under ordinary clients, and count errors, losses and doubles
+crash-demo: build fleet-tool ## kill the primary of a temporary EXACTLY_ONCE=1 fleet under ordinary clients, and count errors, losses and doubles
 	@go run ./tools/fleet -bin bin $(ARGS) crash-demo
 down: ## stop the fleet and the cluster; the data stays (ARGS=-clean removes it)
 	@$(FLEET) down

@@ -26,7 +26,7 @@ func crashDemo(ctx context.Context, o options) (err error) {
 		return err
 	}
 	o.port = 0
-	o.strict, o.shipped = true, true
+	o.exactlyOnce, o.shipped = true, true
 	f, err := ha.Create(o.dir, o.fleet())
 	if err == nil {
 		err = crashUnderClients(ctx, f)
@@ -39,7 +39,7 @@ func crashDemo(ctx context.Context, o options) (err error) {
 }
 
 func crashUnderClients(ctx context.Context, f *ha.Fleet) error {
-	fmt.Println("starting a strict fleet and a front port, as `make up STRICT=1` does ...")
+	fmt.Println("starting a strict fleet and a front port, as `make up EXACTLY_ONCE=1` does ...")
 	if err := f.Start(f.All()...); err != nil {
 		return err
 	}

@@ -70,6 +70,9 @@ func demo(ctx context.Context, o options) error {
 	if f.Options.CrashAfter != 0 {
 		evidence = fmt.Sprint(f.Options.CrashAfter, " of refused connections")
 	}
+	if hasRecoveryTime(f) {
+		evidence = "a tenth of the recovery time"
+	}
 	fmt.Printf("\n     0 ms  SIGKILL to %s (sentinels find it down after %s)\n", primary.Name, evidence)
 	if err := f.Kill(syscall.SIGKILL, primary); err != nil {
 		return err

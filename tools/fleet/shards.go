@@ -38,6 +38,9 @@ func (o options) createShards() (*ha.StrictCluster, error) {
 // bringShards starts the processes that are not running, forms the strict cluster the first time, and waits until it is
 // healthy.
 func bringShards(ctx context.Context, o options) (*ha.StrictCluster, error) {
+	if o.exactlyOnce {
+		return nil, errors.New("EXACTLY_ONCE needs a front port, which a strict cluster does not have")
+	}
 	if o.shards < 0 || o.shards > shardsMax {
 		return nil, fmt.Errorf("the number of shards must be from 1 to %d, not %d", shardsMax, o.shards)
 	}
