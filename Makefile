@@ -294,6 +294,12 @@ crossings-short: $(if $(FOLDER),,build) ## the fixed list of crossings that CI r
 bench-ha: build ## failover times of a fleet, beside another one when VALKEY=<its folder> is given (ARGS="-n 5 -only crash")
 	go run ./tools/benchha -ours bin $(if $(VALKEY),-theirs $(abspath $(VALKEY))) $(ARGS)
 
+.PHONY: bench-faults
+bench-faults: packages ## fleets of the role with "exactly once", under faults and heavy work (ONLY=Faults|QuickFaults|HeavyWork, ARGS="-faults 10"); needs root and Docker
+	@mkdir -p .logs
+	go test -C testenv/installed -vet=off -tags $(TAGS),dist -v -timeout 0 -artifacts -outputdir '$(abspath .logs)' \
+		-run '^TestRoleUnder$(ONLY)' -timed -seed $(SEED) -faults 100 -quick-faults 30 -minutes 30 -megabytes 2048 $(ARGS)
+
 .PHONY: pgo
 pgo: ## record cmd/valkey-server/default.pgo, which the build optimises for, under load over a Unix socket
 	profile=$$(mktemp -d); trap 'rm -rf "$$profile"' EXIT; \

@@ -38,6 +38,7 @@ func bootImage(t *testing.T, image, network string) machine {
 	// systemd needs its own cgroup tree, and units with PrivateUsers and ProtectProc need it to see their processes.
 	id := docker(t, "run", "-d", "--cap-add", "SYS_ADMIN", "--cap-add", "SYS_PTRACE", "--cgroupns", "private",
 		"--security-opt", "seccomp=unconfined", "--security-opt", "apparmor=unconfined", "-e", "container=docker",
+		"-v", "/etc", "-v", "/var/lib", // Data and votes belong on a real file system: an overlay may run in user space.
 		"--network", network, "--tmpfs", "/run:exec", "--tmpfs", "/tmp:exec", image, "sh", "-c",
 		"umount -R /sys/fs/cgroup; mount -t cgroup2 none /sys/fs/cgroup; exec /lib/systemd/systemd")
 	t.Cleanup(func() { docker(t, "rm", "-f", "-v", id) })

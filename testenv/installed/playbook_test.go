@@ -28,7 +28,8 @@ type variables struct {
 	Packages         string            `json:"valkey_packages"`
 	Password         string            `json:"valkey_password"`
 	SentinelPassword string            `json:"valkey_sentinel_password"`
-	Strict           bool              `json:"valkey_strict"`
+	ExactlyOnce      bool              `json:"valkey_exactly_once,omitempty"`
+	Strict           bool              `json:"valkey_strict,omitempty"`
 	Cluster          bool              `json:"valkey_cluster,omitempty"`
 	Shards           int               `json:"valkey_shards,omitempty"`
 	ReplicateACL     bool              `json:"valkey_replicate_acl"`
@@ -39,7 +40,7 @@ type variables struct {
 	Key              string            `json:"valkey_tls_key,omitempty"`
 	Config           map[string]string `json:"valkey_config,omitempty"`
 	PrimaryConfig    map[string]string `json:"valkey_primary_config,omitempty"`
-	FrontPort        int               `json:"valkey_front_port"`
+	FrontPort        int               `json:"valkey_front_port,omitempty"`
 	BackupSchedule   string            `json:"valkey_backup_schedule"`
 	BackupCommand    string            `json:"valkey_backup_command"`
 	PointInTime      int               `json:"valkey_point_in_time_seconds,omitempty"`

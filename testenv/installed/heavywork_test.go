@@ -1,0 +1,165 @@
+//go:build dist
+
+package installed
+
+import (
+	"crypto/rand"
+	"flag"
+	"fmt"
+	"slices"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+)
+
+var (
+	minutes   = flag.Float64("minutes", 0, "least duration of the heavy work, of which there is always one round")
+	megabytes = flag.Int("megabytes", 20, "size of the values under heavy work")
+)
+
+// heavyWork is what a healthy fleet must bear without a failover.
+type heavyWork struct {
+	*deployment
+	apps *applications
+	// client uses the front port, and never repeats a command.
+	client  *redis.Client
+	results map[string][]outcome
+	// firstEpoch is the epoch before the work.
+	firstEpoch int
+	// fullSyncs counts those since then, and lastSyncs has each server's last sync_full.
+	fullSyncs int
+	lastSyncs map[*node]int
+}
+
+const workRow = "%-8s  %-26s %7v %v %10v %11v\n"
+
+func TestRoleUnderHeavyWork(t *testing.T) {
+	d := installExactlyOnce(t, nil)
+	d.awaitWhole()
+	w := &heavyWork{deployment: d, results: map[string][]outcome{}, firstEpoch: d.epoch(), lastSyncs: map[*node]int{}}
+	w.newFullSyncs()
+	w.client = redis.NewClient(d.front.options())
+	defer w.client.Close()
+	w.apps = startApplications(t, d.front.address(), d.front.password, 0)
+	defer printSummary(w.results)
+	fmt.Printf(workRow, "UTC", "work", "took", outcomeHeading, "failovers", "full syncs")
+
+	w.step("filling", w.fill)
+	began := time.Now()
+	w.step("full sync", w.replaceReplica)
+	for first := true; first || time.Since(began).Minutes() < *minutes; first = false {
+		w.round("", func() {})
+		w.round(", CPU quota", w.limitCPU())
+		w.round(", delay", delayPackets(t, d.servers))
+	}
+	if failovers := d.epoch() - w.firstEpoch; failovers != 0 || w.fullSyncs != 1 {
+		t.Errorf("%d failovers and %d full syncs, want none and one", failovers, w.fullSyncs)
+	}
+}
+
+// round does each kind of work under a condition, and then lifts that.
+func (w *heavyWork) round(condition string, lift func()) {
+	defer lift()
+	w.step("rewrites"+condition, w.rewrite)
+	w.step("KEYS"+condition, w.listKeys)
+	w.step("reading script"+condition, func() error { return w.runScript("exists") })
+	w.step("writing script"+condition, func() error { return w.runScript("incr") })
+}
+
+func (w *heavyWork) step(name string, work func() error) {
+	began := time.Now()
+	if err := work(); err != nil {
+		w.t.Errorf("%s: %v", name, err)
+	}
+	took := time.Since(began).Round(100 * time.Millisecond)
+	w.awaitWhole()
+	o, _ := w.apps.check(name)
+	w.results[name] = append(w.results[name], o)
+	w.fullSyncs += w.newFullSyncs()
+	fmt.Printf(workRow, began.UTC().Format(time.TimeOnly), name, took, o, w.epoch()-w.firstEpoch, w.fullSyncs)
+}
+
+// newFullSyncs returns how many full syncs the servers have served since the last call.
+func (w *heavyWork) newFullSyncs() (count int) {
+	for _, n := range w.servers {
+		served, err := strconv.Atoi(n.info("stats")["sync_full"])
+		if err != nil {
+			w.t.Fatalf("%s: %v", n.name, err)
+		}
+		count += max(served-w.lastSyncs[n], 0) // A restart resets the counter.
+		w.lastSyncs[n] = served
+	}
+	return count
+}
+
+// fill writes values of 1 KiB that cannot be compressed.
+func (w *heavyWork) fill() error {
+	const valueBytes = 1 << 10
+	values := make([]byte, 1<<20)
+	for megabyte := range *megabytes {
+		_, _ = rand.Read(values) // It never fails.
+		pipeline := w.client.Pipeline()
+		for value := range slices.Chunk(values, valueBytes) {
+			pipeline.Set(w.t.Context(), fmt.Sprint("data:", megabyte, ":", pipeline.Len()), value, 0)
+		}
+		if _, err := pipeline.Exec(w.t.Context()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (w *heavyWork) replaceReplica() error {
+	replica := machine{w.t, w.nextReplica().container}
+	replica.run("systemctl stop valkey-server; rm -r /var/lib/valkey/*; systemctl start valkey-server")
+	w.awaitWhole()
+	return nil
+}
+
+// rewrite has all servers rewrite their AOF at once.
+func (w *heavyWork) rewrite() error {
+	for _, n := range w.servers {
+		// The reply begins like this also if an automatic rewrite is under way.
+		wantTexts(w.t, n.ask("bgrewriteaof"), "Background append only file rewriting")
+	}
+	for _, n := range w.servers {
+		var info map[string]string
+		await(w.t, 10*time.Minute, n.name+" ends its rewrite", func() bool {
+			info = n.info("persistence")
+			return info["aof_rewrite_in_progress"] == "0" && info["aof_rewrite_scheduled"] == "0"
+		})
+		if info["aof_last_bgrewrite_status"] != "ok" {
+			return fmt.Errorf("the rewrite of %s has failed", n.name)
+		}
+	}
+	return nil
+}
+
+func (w *heavyWork) listKeys() error { return w.client.Keys(w.t.Context(), "*").Err() }
+
+// runScript calls a command on a key, and then keeps the primary busy for two seconds.
+func (w *heavyWork) runScript(command string) error {
+	const script = `
+		local function now()
+			local time = redis.call('time')
+			return time[1] + time[2] / 1e6
+		end
+		local reply = redis.call(ARGV[1], KEYS[1])
+		local began = now()
+		while now() < began + 2 do end
+		return reply`
+	return w.client.Eval(w.t.Context(), script, []string{"scripts"}, command).Err()
+}
+
+// limitCPU gives each machine half a core: 50 ms in every 100 ms.
+func (w *heavyWork) limitCPU() (lift func()) {
+	setQuota := func(microseconds string) {
+		for _, n := range w.servers {
+			docker(w.t, "update", "--cpu-period=100000", "--cpu-quota="+microseconds, n.container)
+		}
+	}
+	setQuota("50000")
+	return func() { setQuota("-1") }
+}

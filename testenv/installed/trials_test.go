@@ -1,0 +1,150 @@
+//go:build dist
+
+package installed
+
+import (
+	"flag"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// The defaults are those of `make dist-test`. `make bench-faults` raises them; docs/bench.md has the method.
+var (
+	faultCount      = flag.Int("faults", 10, "number of faults under clients at their defaults")
+	quickFaultCount = flag.Int("quick-faults", 3, "number of faults with a recovery time of 800 ms")
+	kindPattern     = flag.String("kinds", "", "regular expression for the kinds of fault, such as 'kill|drop-front'")
+	seed            = flag.Uint64("seed", 1, "seed for the order of the faults")
+	timed           = flag.Bool("timed", false, "fail on a pause that is too long, which needs an idle machine")
+	control         = flag.Bool("control", false, "give the role only strict mode and a front port, which should fail")
+)
+
+const (
+	shippedRecoveryTime = 1500 * time.Millisecond
+	crashPauseMax       = 300 * time.Millisecond
+	// outageMax ends a fault from which the fleet does not recover.
+	outageMax = 30 * time.Second
+)
+
+// trial is a series of single faults.
+type trial struct {
+	faults int
+	// recoveryTime is the longest pause allowed, and crashPause the longest after a kill.
+	recoveryTime, crashPause time.Duration
+	// clientTimeout is 0 for the libraries' defaults.
+	clientTimeout time.Duration
+}
+
+func needTrialTools(t *testing.T) {
+	t.Helper()
+	needPrograms(t, "nsenter", "nft", "ss", "ip")
+	needLibraries(t)
+}
+
+// installExactlyOnce runs the role with that option, and with settings for the primary if there are any.
+func installExactlyOnce(t *testing.T, primaryConfig map[string]string) *deployment {
+	t.Helper()
+	needTrialTools(t)
+	s := newSite(t)
+	if *control {
+		s.vars.Strict, s.vars.FrontPort = true, roleFrontPort
+	} else {
+		s.vars.ExactlyOnce, s.vars.PrimaryConfig = true, primaryConfig
+	}
+	s.apply("the first run", true)
+	return s.deployment()
+}
+
+func TestRoleUnderFaults(t *testing.T) {
+	d := installExactlyOnce(t, nil)
+	d.run(trial{faults: *faultCount, recoveryTime: shippedRecoveryTime, crashPause: crashPauseMax})
+}
+
+func TestRoleUnderQuickFaults(t *testing.T) {
+	d := installExactlyOnce(t, map[string]string{"recover-within-milliseconds": "800"})
+	d.run(trial{
+		faults: *quickFaultCount, recoveryTime: 800 * time.Millisecond, crashPause: crashPauseMax, clientTimeout: time.Second,
+	})
+}
+
+// drawKinds returns count kinds in random order. None comes again before all have had their turn.
+func drawKinds(t *testing.T, random *rand.Rand, count int) (drawn []string) {
+	t.Helper()
+	pattern := regexp.MustCompile(*kindPattern)
+	kinds := slices.DeleteFunc(slices.Clone(faultKinds), func(kind string) bool { return !pattern.MatchString(kind) })
+	if len(kinds) == 0 {
+		t.Fatalf("-kinds matches none of %v", faultKinds)
+	}
+	for len(drawn) < count {
+		for _, i := range random.Perm(len(kinds)) {
+			drawn = append(drawn, kinds[i])
+		}
+	}
+	return drawn[:count]
+}
+
+func (d *deployment) run(tr trial) {
+	random := rand.New(rand.NewPCG(*seed, 0))
+	kinds := drawKinds(d.t, random, tr.faults)
+	d.awaitWhole()
+	apps := startApplications(d.t, d.front.address(), d.front.password, tr.clientTimeout)
+	results := map[string][]outcome{}
+	defer printSummary(results)
+	const row = "%3v  %-12s  %-20s  %-27s %v  %-16s  %v\n"
+	fmt.Printf(row, "", "UTC", "fault", "victim", outcomeHeading, "of", "failovers")
+	for i, kind := range kinds {
+		f := d.prepare(kind, random)
+		epoch := d.epoch()
+		apps.check("the preparation of " + kind)
+		lift := f.strike()
+		began := time.Now()
+		// The fault outlasts the recovery time and the pause, so that its end cannot be what restores service.
+		if err := apps.awaitService(began.Add(tr.recoveryTime), outageMax); err != nil {
+			d.t.Errorf("while %s lasts, %v", kind, err)
+		}
+		lift()
+		d.awaitWhole()
+		o, slowest := apps.check(kind)
+		results[kind] = append(results[kind], o)
+		fmt.Printf(row, i+1, began.UTC().Format("15:04:05.000"), kind, f.victim, o, slowest, d.epoch()-epoch)
+		if *timed && o.pause > tr.pauseMax(kind) {
+			d.t.Errorf("the pause is over %v", tr.pauseMax(kind))
+		}
+	}
+}
+
+func (tr trial) pauseMax(kind string) time.Duration {
+	if strings.HasPrefix(kind, "kill-") {
+		return tr.crashPause
+	}
+	return tr.recoveryTime
+}
+
+// printSummary adds up the outcomes of each kind, and of all.
+func printSummary(results map[string][]outcome) {
+	fmt.Printf("\n%-26s times %s     median\n", "", outcomeHeading)
+	var all []outcome
+	for _, kind := range slices.Sorted(maps.Keys(results)) {
+		printSum(kind, results[kind])
+		all = append(all, results[kind]...)
+	}
+	if len(all) > 0 {
+		printSum("all", all)
+	}
+}
+
+func printSum(name string, outcomes []outcome) {
+	var sum outcome
+	var pauses []time.Duration
+	for _, o := range outcomes {
+		sum.add(o)
+		pauses = append(pauses, o.pause)
+	}
+	slices.Sort(pauses)
+	fmt.Printf("%-26s %5d %v %7d ms\n", name, len(outcomes), sum, pauses[len(pauses)/2].Milliseconds())
+}
