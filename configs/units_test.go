@@ -112,6 +112,8 @@ func TestThreeVMs(t *testing.T) {
 			continue
 		}
 		fsys := vfs.NewMem()
+		put(t, fsys, "/usr/share/valkey/exactly-once/valkey.conf", ExactlyOnceServer)
+		put(t, fsys, "/usr/share/valkey/exactly-once/sentinel.conf", ExactlyOnceSentinel)
 		put(t, fsys, "/etc/x.conf", block)
 		sentinel := strings.Contains(block, "\nsentinel ")
 		for _, dir := range []string{"/var/lib/valkey", "/var/lib/valkey-sentinel"} {

@@ -49,6 +49,10 @@ func TestThreeMachines(t *testing.T) {
 		t.Fatal(err)
 	}
 	server, sentinel := blocks(t, document, "bind ")[0], blocks(t, document, "port 26379")[0]
+	shared := t.TempDir()
+	if err := os.CopyFS(filepath.Join(shared, "exactly-once"), os.DirFS("../../configs/exactly-once")); err != nil {
+		t.Fatal(err)
+	}
 	launch := func(program, config string) { testenv.Spawn(t, exec.Command(testenv.Ours.Tool(t, program), config)) }
 	for i := range 3 {
 		dir := t.TempDir()
@@ -60,6 +64,7 @@ func TestThreeMachines(t *testing.T) {
 			// A loopback connection comes from 127.0.0.1, which would be mistaken for the machine's address, so announce it.
 			text = strings.Replace(text, "bind 127.0.0.1 10.0.0.1", "bind "+own+"\n"+announce+" "+own, 1)
 			text = strings.ReplaceAll(text, "10.0.0.", machines)
+			text = strings.ReplaceAll(text, "/usr/share/valkey", shared)
 			text = regexp.MustCompile(`(?m)^dir .*`).ReplaceAllString(text, "dir "+dir)
 			path := filepath.Join(dir, file)
 			if err := os.WriteFile(path, []byte(text), 0o600); err != nil {

@@ -1,0 +1,93 @@
+package configs
+
+import (
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"valkey/internal/vfs"
+)
+
+// The places that cannot read the folder exactly-once, and so repeat it.
+const (
+	roleVariables = "../dist/ansible/roles/valkey/vars/main.yaml"
+	roleProgram   = "../dist/ansible/roles/valkey/files/node.py"
+	chartSettings = "../dist/helm/valkey/templates/_config.tpl"
+	chartFront    = "../dist/helm/valkey/scripts/front.sh"
+	composeFile   = "../dist/compose.yaml"
+	clientsManual = "../docs/clients.md"
+	installManual = "../docs/install.md"
+	demoFront     = "../testenv/ha/front.go"
+)
+
+// wantRepeated looks for a text in a file, without the file's double quotes and with EXACTLY_ONCE=1.
+func wantRepeated(t *testing.T, file, text string) {
+	t.Helper()
+	data, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(strings.NewReplacer(`"`, "", "${EXACTLY_ONCE:-0}", "1").Replace(string(data)), text) {
+		t.Errorf("%s lacks %q", file, text)
+	}
+}
+
+func uncommentedLines(text string) (lines []string) {
+	for line := range strings.Lines(text) {
+		if !strings.HasPrefix(line, "#") {
+			lines = append(lines, strings.TrimSpace(line))
+		}
+	}
+	return lines
+}
+
+func TestExactlyOnceIsTheSameEverywhere(t *testing.T) {
+	var role strings.Builder
+	role.WriteString("valkey_exactly_once_settings:\n  server:\n")
+	for _, line := range uncommentedLines(ExactlyOnceServer) {
+		name, value, _ := strings.Cut(line, " ")
+		role.WriteString("    " + name + ": " + value + "\n")
+		wantRepeated(t, chartSettings, "\n"+line+"\n")
+		wantRepeated(t, composeFile, "--"+name+", "+value+",")
+		wantRepeated(t, clientsManual, "`"+line+"`")
+	}
+	role.WriteString("  primary:\n")
+	for _, line := range uncommentedLines(ExactlyOnceSentinel) {
+		name, value, _ := strings.Cut(strings.TrimPrefix(line, "sentinel "), " mymaster ")
+		role.WriteString("    " + name + ": " + value + "\n")
+		wantRepeated(t, chartSettings, "\nsentinel "+name+" ")
+		wantRepeated(t, chartSettings, ".Values.exactlyOnce }}"+value+"{{")
+		wantRepeated(t, composeFile, "--"+line+" ")
+		wantRepeated(t, clientsManual, "`"+line+"`")
+		wantRepeated(t, installManual, "sentinel set mymaster "+name+" "+value+"\n")
+	}
+	wantRepeated(t, roleVariables, role.String()+"\n")
+
+	variable, options, _ := strings.Cut(readUnit(t, "exactly-once/front.conf")["[Service]Environment"], "=")
+	wantRepeated(t, "valkey-sentinel-front@.service", " $"+variable+" ")
+	for _, file := range []string{roleProgram, chartFront, composeFile, clientsManual, demoFront} {
+		wantRepeated(t, file, options)
+	}
+}
+
+func TestIncludedRecoveryTimeYieldsToARewrite(t *testing.T) {
+	fsys := vfs.NewMem()
+	put(t, fsys, "/once.conf", ExactlyOnceSentinel)
+	put(t, fsys, "/sentinel.conf", "include /once.conf\nsentinel monitor other 127.0.0.1 6380 2\n"+
+		"sentinel monitor mymaster 127.0.0.1 6379 2\n")
+	for _, want := range []time.Duration{1500 * time.Millisecond, 800 * time.Millisecond} {
+		c, err := Load(Source{FS: fsys, Dir: "/", Args: []string{"/sentinel.conf"}, Sentinel: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		named, other := c.Sentinel.Primary("mymaster"), c.Sentinel.Primary("other")
+		if named.RecoverWithin != want || other.RecoverWithin != 0 {
+			t.Errorf("the recovery times are %v and %v, want %v and none", named.RecoverWithin, other.RecoverWithin, want)
+		}
+		named.RecoverWithin = 800 * time.Millisecond
+		if err := c.Rewrite(fsys, "/sentinel.conf"); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
