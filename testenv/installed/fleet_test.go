@@ -15,27 +15,7 @@ import (
 // TestThreeVMs follows docs/three-vms.md on three machines: packages, its two configurations, CKQUORUM, a failure,
 // and a template that overwrites a sentinel's file.
 func TestThreeVMs(t *testing.T) {
-	server, sentinel := threeVMs(t)
-	var fleet []machine
-	var hosts []string
-	for range 3 {
-		m := boot(t, "bookworm")
-		fleet = append(fleet, m)
-		hosts = append(hosts, docker(t, "inspect", "-f", "{{.NetworkSettings.IPAddress}}", m.id))
-	}
-	for i, m := range fleet {
-		m.run(install + "/packages/valkey-{tools,server,sentinel}_*.deb; systemctl stop valkey-sentinel")
-		for file, text := range map[string]string{"valkey.conf": server, "sentinel.conf": sentinel} {
-			text = strings.Replace(text, "bind 127.0.0.1 10.0.0.1", "bind 127.0.0.1 "+hosts[i], 1)
-			if i > 0 {
-				text = strings.Replace(text, "# replicaof", "replicaof", 1)
-			}
-			text = strings.ReplaceAll(text, "10.0.0.1", hosts[0])
-			m.run(fmt.Sprintf("cat >/etc/valkey/%s <<'END'\n%s\nEND", file, text))
-		}
-		m.run("cp /etc/valkey/sentinel.conf /srv/template; systemctl restart valkey-server; systemctl start valkey-sentinel")
-	}
-
+	fleet, hosts := setUpByHand(t)
 	ask := func(m machine, command string) string {
 		return m.run("REDISCLI_AUTH=GROUPPASS valkey-cli -p 26379 sentinel " + command + " | xargs")
 	}
@@ -68,6 +48,30 @@ func TestThreeVMs(t *testing.T) {
 	await(t, time.Minute, "the sentinel names the agreed primary after a template", func() bool {
 		return ask(fleet[1], "get-primary-addr-by-name mymaster") == primary+" 6379"
 	})
+}
+
+// setUpByHand starts the servers and sentinels of docs/three-vms.md, and returns their machines and addresses.
+func setUpByHand(t *testing.T) (fleet []machine, hosts []string) {
+	t.Helper()
+	server, sentinel := threeVMs(t)
+	for range 3 {
+		m := boot(t, "bookworm")
+		fleet = append(fleet, m)
+		hosts = append(hosts, docker(t, "inspect", "-f", "{{.NetworkSettings.IPAddress}}", m.id))
+	}
+	for i, m := range fleet {
+		m.run(install + "/packages/valkey-{tools,server,sentinel}_*.deb; systemctl stop valkey-sentinel")
+		for file, text := range map[string]string{"valkey.conf": server, "sentinel.conf": sentinel} {
+			text = strings.Replace(text, "bind 127.0.0.1 10.0.0.1", "bind 127.0.0.1 "+hosts[i], 1)
+			if i > 0 {
+				text = strings.Replace(text, "# replicaof", "replicaof", 1)
+			}
+			text = strings.ReplaceAll(text, "10.0.0.1", hosts[0])
+			m.run(fmt.Sprintf("cat >/etc/valkey/%s <<'END'\n%s\nEND", file, text))
+		}
+		m.run("cp /etc/valkey/sentinel.conf /srv/template; systemctl restart valkey-server; systemctl start valkey-sentinel")
+	}
+	return fleet, hosts
 }
 
 // threeVMs returns the server's and the sentinel's configuration from docs/three-vms.md.
