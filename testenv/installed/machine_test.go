@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -32,15 +33,17 @@ func boot(t *testing.T, suite string) machine {
 	return m
 }
 
-// bootImage starts systemd from an image, in a network.
-func bootImage(t *testing.T, image, network string) machine {
+// bootImage starts systemd from an image, in a network, with more options of docker run.
+func bootImage(t *testing.T, image, network string, options ...string) machine {
 	t.Helper()
 	// systemd needs its own cgroup tree, and units with PrivateUsers and ProtectProc need it to see their processes.
-	id := docker(t, "run", "-d", "--cap-add", "SYS_ADMIN", "--cap-add", "SYS_PTRACE", "--cgroupns", "private",
+	run := []string{
+		"run", "-d", "--cap-add", "SYS_ADMIN", "--cap-add", "SYS_PTRACE", "--cgroupns", "private",
 		"--security-opt", "seccomp=unconfined", "--security-opt", "apparmor=unconfined", "-e", "container=docker",
-		"-v", "/etc", "-v", "/var/lib", // Data and votes belong on a real file system: an overlay may run in user space.
-		"--network", network, "--tmpfs", "/run:exec", "--tmpfs", "/tmp:exec", image, "sh", "-c",
-		"umount -R /sys/fs/cgroup; mount -t cgroup2 none /sys/fs/cgroup; exec /lib/systemd/systemd")
+		"--network", network, "--tmpfs", "/run:exec", "--tmpfs", "/tmp:exec",
+	}
+	const start = "umount -R /sys/fs/cgroup; mount -t cgroup2 none /sys/fs/cgroup; exec /lib/systemd/systemd"
+	id := docker(t, slices.Concat(run, options, []string{image, "sh", "-c", start})...)
 	t.Cleanup(func() { docker(t, "rm", "-f", "-v", id) })
 	m := machine{t, id}
 	await(t, time.Minute, "systemd starts in a container", func() bool {

@@ -105,7 +105,8 @@ func local(t *testing.T, script string, args ...string) {
 
 func (s *site) boot() host {
 	s.t.Helper()
-	m := bootImage(s.t, sshImage, s.network)
+	// Data and votes get volumes, because a container's own file system may be a slow one in user space.
+	m := bootImage(s.t, sshImage, s.network, "-v", "/etc", "-v", "/var/lib")
 	local(s.t, `docker exec -i "$0" sh -c 'mkdir -p ~/.ssh; cat >~/.ssh/authorized_keys' <"$1/key.pub"`,
 		m.id, s.dir)
 	s.t.Cleanup(func() { checkJournal(m) })
