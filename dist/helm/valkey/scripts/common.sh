@@ -61,6 +61,9 @@ quoted() { printf '"%s"' "$(printf %s "$1" | od -An -v -tx1 | tr -d '\n' | sed '
 # value_of DIRECTIVE FILE prints the directive's last value, if the file exists and has one.
 value_of() { [ ! -f "$2" ] || sed -n "s/^$1 //p" "$2" | tail -n 1; }
 
+# sync_minimum FILE prints the min-sync-replicas that holds in it.
+sync_minimum() { tr -d "\"'" <"$1" | awk 'tolower($1) == "min-sync-replicas" { last = $2 } END { print last + 0 }'; }
+
 # password_in FILE prints the requirepass of a file that quoted has written.
 password_in() { printf %b "$(value_of requirepass "$1" | tr -d '"')"; }
 

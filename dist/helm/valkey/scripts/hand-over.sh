@@ -6,6 +6,11 @@ deadline=$(($(date +%s) + $1))
 log_in 6379
 if is_after_0_4; then
 	$fleet hand-over 127.0.0.1:6379 --servers "$(addresses 6379 "$servers")" --timeout "$1"
+	# If strict mode has begun with this failover, the fleet is not healthy until this replica has it too.
+	minimum=$(sync_minimum /config/server.conf)
+	if [ "$minimum" != 0 ] && [ "$(sync_minimum "$settings")" = 0 ]; then
+		send 127.0.0.1 6379 config set min-sync-replicas "$minimum"
+	fi
 	# A server that is not ready is of no use to the fleet, and may be the very reason why that is not healthy.
 	if $fleet check-ready 127.0.0.1:6379 --timeout 5; then linger $((deadline - $(date +%s))); fi
 	exit

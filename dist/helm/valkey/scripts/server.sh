@@ -57,9 +57,6 @@ drop_history() {
 	rm /data/adopted.rdb
 }
 
-# sync_minimum FILE prints the min-sync-replicas that holds in it.
-sync_minimum() { tr -d "\"'" <"$1" | awk 'tolower($1) == "min-sync-replicas" { last = $2 } END { print last + 0 }'; }
-
 # set_sync_minimum ROLE NUMBER sets it on the running servers that have that role.
 set_sync_minimum() {
 	for host in $servers; do
