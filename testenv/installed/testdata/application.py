@@ -5,6 +5,7 @@ The argument is counter, queue or celery.
 
 import itertools
 import logging
+import multiprocessing
 import os
 import signal
 import sys
@@ -17,6 +18,8 @@ URL = os.environ["REDIS_URL"]
 PACE_SECONDS = float(os.environ["PACE_SECONDS"])
 TIMEOUT_SECONDS = float(os.environ["TIMEOUT_SECONDS"])
 OPTIONS = {"socket_timeout": TIMEOUT_SECONDS, "retry_on_timeout": True} if TIMEOUT_SECONDS else {}
+# On a slow network a consumer is slower than its producer. An ever longer queue would then look like a pause.
+ROOM = multiprocessing.Semaphore(3)
 
 
 def report(event, detail):
@@ -37,11 +40,17 @@ def repeat(step):
 
 def start_producer(send):
     def produce(number):
+        ROOM.acquire(timeout=1)  # A lost item never gives its room back.
         report("began", number)
         send(number)
         report("sent", number)
 
     threading.Thread(target=repeat, args=[produce], daemon=True).start()
+
+
+def receive(number):
+    report("received", number)
+    ROOM.release()
 
 
 def run_counter():
@@ -59,7 +68,7 @@ def run_queue():
 
     def consume(_):
         while True:
-            report("received", int(client.blpop("redis-py:queue")[1]))
+            receive(int(client.blpop("redis-py:queue")[1]))
 
     start_producer(lambda number: client.rpush("redis-py:queue", number))
     repeat(consume)
@@ -80,7 +89,7 @@ def run_celery():
 
     @app.task
     def job(number):
-        report("received", number)
+        receive(number)
 
     @celery.signals.worker_ready.connect
     def begin(**_):
