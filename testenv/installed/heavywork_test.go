@@ -139,16 +139,12 @@ func (w *heavyWork) rewrite() error {
 
 func (w *heavyWork) listKeys() error { return w.client.Keys(w.t.Context(), "*").Err() }
 
-// runScript calls a command on a key, and then keeps the primary busy for two seconds.
+// runScript calls a command on a key, and then keeps the primary busy for two seconds. TIME stands still in a script.
 func (w *heavyWork) runScript(command string) error {
 	const script = `
-		local function now()
-			local time = redis.call('time')
-			return time[1] + time[2] / 1e6
-		end
 		local reply = redis.call(ARGV[1], KEYS[1])
-		local began = now()
-		while now() < began + 2 do end
+		local began = os.clock()
+		while os.clock() < began + 2 do end
 		return reply`
 	return w.client.Eval(w.t.Context(), script, []string{"scripts"}, command).Err()
 }
