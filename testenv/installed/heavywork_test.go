@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"flag"
 	"fmt"
+	"os"
 	"slices"
 	"strconv"
 	"testing"
@@ -44,7 +45,7 @@ func TestRoleUnderHeavyWork(t *testing.T) {
 	defer w.client.Close()
 	w.apps = startApplications(t, d.front.address(), d.front.password, 0)
 	defer printSummary(w.results)
-	fmt.Printf(workRow, "UTC", "work", "took", outcomeHeading, "failovers", "full syncs")
+	fmt.Fprintf(os.Stdout, workRow, "UTC", "work", "took", outcomeHeading, "failovers", "full syncs")
 
 	w.step("filling", w.fill)
 	began := time.Now()
@@ -78,7 +79,8 @@ func (w *heavyWork) step(name string, work func() error) {
 	o, _ := w.apps.check(name)
 	w.results[name] = append(w.results[name], o)
 	w.fullSyncs += w.newFullSyncs()
-	fmt.Printf(workRow, began.UTC().Format(time.TimeOnly), name, took, o, w.epoch()-w.firstEpoch, w.fullSyncs)
+	fmt.Fprintf(os.Stdout, workRow, began.UTC().Format(time.TimeOnly), name, took, o,
+		w.epoch()-w.firstEpoch, w.fullSyncs)
 }
 
 // newFullSyncs returns how many full syncs the servers have served since the last call.

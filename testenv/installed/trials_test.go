@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -96,7 +97,7 @@ func (d *deployment) run(tr trial) {
 	results := map[string][]outcome{}
 	defer printSummary(results)
 	const row = "%3v  %-12s  %-20s  %-27s %v  %-16s  %v\n"
-	fmt.Printf(row, "", "UTC", "fault", "victim", outcomeHeading, "of", "failovers")
+	fmt.Fprintf(os.Stdout, row, "", "UTC", "fault", "victim", outcomeHeading, "of", "failovers")
 	for i, kind := range kinds {
 		f := d.prepare(kind, random)
 		epoch := d.epoch()
@@ -111,7 +112,7 @@ func (d *deployment) run(tr trial) {
 		d.awaitWhole()
 		o, slowest := apps.check(kind)
 		results[kind] = append(results[kind], o)
-		fmt.Printf(row, i+1, began.UTC().Format("15:04:05.000"), kind, f.victim, o, slowest, d.epoch()-epoch)
+		fmt.Fprintf(os.Stdout, row, i+1, began.UTC().Format("15:04:05.000"), kind, f.victim, o, slowest, d.epoch()-epoch)
 		if *timed && o.pause > tr.pauseMax(kind) {
 			d.t.Errorf("the pause is over %v", tr.pauseMax(kind))
 		}
@@ -127,7 +128,7 @@ func (tr trial) pauseMax(kind string) time.Duration {
 
 // printSummary adds up the outcomes of each kind, and of all.
 func printSummary(results map[string][]outcome) {
-	fmt.Printf("\n%-26s times %s     median\n", "", outcomeHeading)
+	fmt.Fprintf(os.Stdout, "\n%-26s times %s     median\n", "", outcomeHeading)
 	var all []outcome
 	for _, kind := range slices.Sorted(maps.Keys(results)) {
 		printSum(kind, results[kind])
@@ -146,5 +147,5 @@ func printSum(name string, outcomes []outcome) {
 		pauses = append(pauses, o.pause)
 	}
 	slices.Sort(pauses)
-	fmt.Printf("%-26s %5d %v %7d ms\n", name, len(outcomes), sum, pauses[len(pauses)/2].Milliseconds())
+	fmt.Fprintf(os.Stdout, "%-26s %5d %v %7d ms\n", name, len(outcomes), sum, pauses[len(pauses)/2].Milliseconds())
 }
