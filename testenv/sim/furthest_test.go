@@ -15,6 +15,12 @@ func TestStrictFailoverNeedsNoFullSync(t *testing.T) {
 			f.Run(400 * time.Millisecond)
 			old.kill()
 		},
+		"the furthest replica answers late": func(f *Fleet, old, preferred *server) {
+			f.sever(old.addr(), preferred.addr(), false, time.Hour)
+			f.Run(400 * time.Millisecond)
+			old.kill()
+			f.After(f.Shape.DownAfter-50*time.Millisecond, func() { f.occupy(f.Servers[2], 500*time.Millisecond) })
+		},
 		"no sentinel reaches it": func(f *Fleet, _, _ *server) { f.hidePrimary(target{n: f.Nodes[0], away: time.Hour}) },
 	} {
 		for seed := range uint64(8) {

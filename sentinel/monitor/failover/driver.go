@@ -29,7 +29,8 @@ const (
 
 	// chooseWait is how long the driver waits for replicas that have not answered, if it already has a candidate.
 	chooseWait = 200 * time.Millisecond
-	// unsureWait replaces chooseWait if the candidate has lost its replication id or its data.
+	// unsureWait replaces chooseWait if the candidate has lost its replication id or its data. So it does if a strict
+	// candidate needs the late replica, which would take a full sync if it were ahead.
 	unsureWait = time.Second
 	// connectWait is how long the driver waits for any candidate at all, and for the two sides of a switchover to connect.
 	connectWait = 2 * time.Second

@@ -20,7 +20,7 @@ func (d *Driver) choose(fo *ledger.Failover) {
 	c, wait := d.Judge.Chooser.Choose(max(f.FreshAfter, 1), fo.Kind == ledger.Forced).Only(fo.Target), chooseWait
 	if c.Best == nil {
 		wait = connectWait
-	} else if c.Unsure {
+	} else if c.Unsure || d.state.detached && d.Judge.Owner.NeedsEveryMember(c.Best.Server) {
 		wait = unsureWait
 	}
 	if (c.Waiting || d.state.detaching > 0) && !f.Timer.Due(d.state.since+wait) {

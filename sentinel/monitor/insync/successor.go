@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"valkey/sentinel/ledger"
+	"valkey/sentinel/monitor/observe"
 )
 
 // copyGrace is how long a silent primary is waited for if its successor would first have to begin a full sync. It is
@@ -31,4 +32,9 @@ func (o *Owner) Grace() time.Duration {
 		return copyGrace
 	}
 	return 0
+}
+
+// NeedsEveryMember reports whether successor could not serve without any one of the other in-sync replicas.
+func (o *Owner) NeedsEveryMember(successor *observe.Server) bool {
+	return len(o.Agreed.Set.Replicas()) <= o.MembersNeeded(successor)+1
 }
