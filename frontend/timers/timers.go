@@ -44,18 +44,18 @@ type Settings struct {
 
 // Silence is how long a server may show no sign of life before the fleet goes on without it. One that is merely busy
 // has DownAfter.
-func (s Settings) Silence() time.Duration { return sooner(s.DownAfter, s.RecoverWithin/2) }
+func (s Settings) Silence() time.Duration { return Sooner(s.DownAfter, s.RecoverWithin/2) }
 
 // Crash is how long a server's port must refuse connections to count as evidence of a crash. 0 means never.
 func (s Settings) Crash() time.Duration {
 	if s.RecoverWithin == 0 {
 		return s.CrashAfter
 	}
-	return sooner(s.CrashAfter, max(s.RecoverWithin/10, CrashMin))
+	return Sooner(s.CrashAfter, max(s.RecoverWithin/10, CrashMin))
 }
 
 // Detection is the soonest that a dead primary is found down. A longer lease would delay its successor.
-func (s Settings) Detection() time.Duration { return sooner(s.Silence(), s.Crash()) }
+func (s Settings) Detection() time.Duration { return Sooner(s.Silence(), s.Crash()) }
 
 // Wait is how long a front port holds a request for which there is no primary. It outlasts the replacement of a busy
 // primary, and several faults in a row. It is 0 without a recovery time.
@@ -72,5 +72,5 @@ func Link(silence time.Duration) time.Duration { return max(silence*2/3, Silence
 // Poll is how often a strict primary has to be asked for its silent replicas, given [Settings.Silence].
 func Poll(silence time.Duration) time.Duration { return max(silence, SilenceMin) / 8 }
 
-// sooner returns the shorter of two timeouts, of which 0 means never.
-func sooner(a, b time.Duration) time.Duration { return min(cmp.Or(a, b), cmp.Or(b, a)) }
+// Sooner returns the shorter of two timeouts, of which 0 means never.
+func Sooner(a, b time.Duration) time.Duration { return min(cmp.Or(a, b), cmp.Or(b, a)) }

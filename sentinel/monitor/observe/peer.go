@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"valkey/frontend/outlook"
+	"valkey/frontend/timers"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor/env"
 	"valkey/sentinel/warning"
@@ -225,11 +226,13 @@ func (s *Sentinel) touch() {
 }
 
 func (s *Sentinel) pace() pace {
-	shortest := s.peers[0].Fleet.Config.DownAfter
+	shortest := pace{downAfter: s.peers[0].Fleet.Config.DownAfter}
 	for _, p := range s.peers {
-		shortest = min(shortest, p.Fleet.Config.DownAfter)
+		config := &p.Fleet.Config
+		shortest.downAfter = min(shortest.downAfter, config.DownAfter)
+		shortest.recoverWithin = timers.Sooner(shortest.recoverWithin, config.RecoverWithin)
 	}
-	return pace{downAfter: shortest}
+	return shortest
 }
 
 func (s *Sentinel) connected() {
