@@ -60,8 +60,8 @@ type Order struct {
 	// can detect that a primary is down, and so the longest lease (a primary's right to serve data) that would not delay a
 	// failover. 0 means no hint.
 	Hint time.Duration
-	// Silence may come with Hint, for a server whose report has TakesSilence. It is how soon the sentinel gives up a silent
-	// primary, in whole milliseconds up to SilenceMax.
+	// Silence may come with Hint, for a server whose report has TakesSilence. It is how soon the sentinel gives up a
+	// silent primary, in whole milliseconds up to SilenceMax.
 	Silence time.Duration
 }
 
