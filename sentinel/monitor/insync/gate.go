@@ -81,9 +81,10 @@ func (v *Situation) aheadOf(s *Server) *Server {
 
 // isOvertaken reports whether a failover to the in-sync replica s would lose writes for no gain: another server has
 // every write that was acknowledged under the last set of s, and has taken more with strict mode off. That happens
-// when an operator replaces a dead primary by hand.
+// when an operator replaces a dead primary by hand. A later FORCE gives those writes up.
 func (v *Situation) isOvertaken(s *Server) bool {
-	return s != v.Primary && v.find(func(t *Server) bool {
+	forcedSince := v.Agreed.Set.Forced() && v.Agreed.Set.Number.Above(s.Report.Last.Number)
+	return s != v.Primary && !forcedSince && v.find(func(t *Server) bool {
 		r := &t.Report
 		wentOn := t.Answers && r.Unprotected > 0 && r.Last.Number == s.Report.Last.Number && t.isAheadOf(s)
 		return wentOn && (s.Report.Last.Index(r.Run) >= 0 || !r.Position().Older(s.Report.Stake))
