@@ -60,9 +60,13 @@ func (o *Owner) IsChosenElsewhere(server *observe.Server) bool {
 		return false
 	}
 	r := &server.Report
-	// The other group may just have switched the mode on again. An order would then only interrupt the service.
+	// The other group may just have switched the mode on again. An order would then only interrupt the service, also if
+	// this group has outbid that with data that misses the choice.
+	ours := &o.Primary.Report
+	bypassed := ours.Ancestry.Bypasses(ours.Last.Number, r.Ancestry.Floor) &&
+		!ours.Ancestry.WasUnder(ours.Last.Number, r.Last.Number.Claim())
 	resumed := r.State == syncset.Leading && !r.Ancestry.Floor.IsZero() && r.Last.Number.Group != o.Group &&
-		r.Last.Number == o.Newest().Number
+		(r.Last.Number == o.Newest().Number || bypassed)
 	return resumed || o.Primary.missesChoiceOf(r) || isChosenSource(r, &o.Primary.Report)
 }
 
