@@ -251,6 +251,9 @@ func TestRefusingPairIsNamed(t *testing.T) {
 // TestSurvivorOfAnOlderRelease has a survivor that cannot record the choice, so that only the ledger has it.
 func TestSurvivorOfAnOlderRelease(t *testing.T) {
 	l := losePair(t, outage{survivor: 2, servesOn: true})
+	for _, c := range l.survivor.conns { // No release changes under an open connection.
+		c.end("reset")
+	}
 	l.survivor.strict.older = true
 	l.Run(time.Second)
 	l.sentinel.force(ledger.Addr{})
