@@ -256,7 +256,9 @@ func (j *Judge) mayStart() bool {
 		at = max(at, f.LevelDue)
 	}
 	if grace := j.Owner.Grace(); grace != 0 && !f.Timer.Due(f.Primary.DownSince+grace) {
-		f.LogRarely(warning.FailoverWaits.With(f.Primary.Label(), strconv.Itoa(int(grace/time.Second))))
+		if f.Now < f.Primary.DownSince+time.Second { // Later it may be a new process that is about to answer.
+			f.LogRarely(warning.FailoverWaits.With(f.Primary.Label(), strconv.Itoa(int(grace/time.Second))))
+		}
 		return false
 	}
 	return f.Timer.Due(at) && !j.Outsiders.Defers()
