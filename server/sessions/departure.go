@@ -58,7 +58,10 @@ func (k *Keeper) HandOver() {
 		if cl.Kept == nil || cl.HasLeft() {
 			continue
 		}
-		if !k.handOver(cl) && !cl.Draining() {
+		// Without a FAILOVER the successor has not taken over at this offset, so only an anchor tells it which messages a
+		// subscriber lacks.
+		recovers := cl.Subs.Count() > 0 && !k.engine.States.Any(k.failingOver) && GiveUp(cl)
+		if !recovers && !k.handOver(cl) && !cl.Draining() {
 			cl.CloseAfter = true
 		}
 		k.leftMs = k.engine.Now()
