@@ -324,7 +324,15 @@ func asyncLoading(c *Call) Verdict {
 	return refuseIf(c.Flags().Has(command.NoAsyncLoading), c.Server.LoadingError())
 }
 
-func busy(c *Call) Verdict { return refuseIf(!c.Cmd.Flags.Has(command.AllowBusy), c.BusyError()) }
+func busy(c *Call) Verdict {
+	switch {
+	case c.Cmd.Flags.Has(command.AllowBusy):
+		return Proceed()
+	case c.Client.Covered() && c.engine.suspended.graceEndsMs != 0:
+		return Pause()
+	}
+	return Refuse(c.BusyError())
+}
 
 func awaitIdle(*Call) Verdict { return Wait() }
 

@@ -61,6 +61,7 @@ func (e *Engine) After() (nextMs clock.Instant, more bool) {
 			e.resume()
 		}
 		if e.Busy() {
+			e.endBusyGrace()
 			return 0, !e.suspended.listening
 		}
 	}

@@ -3,6 +3,7 @@ package engine
 import (
 	"iter"
 	"runtime/debug"
+	"time"
 
 	"valkey/frontend/command"
 	"valkey/frontend/resp"
@@ -28,6 +29,8 @@ type suspendedCall struct {
 
 	// busy is the reply that other clients get while the command is suspended.
 	busy error
+	// graceEndsMs is when covered sessions begin to get that reply too, or 0 once they do.
+	graceEndsMs clock.Instant
 	// block is what the client's Block points to while the command is suspended and not listening.
 	block session.Block
 	// saved holds the command's state while other clients run, and the other clients' state while the command runs.
@@ -69,6 +72,18 @@ func (e *Engine) EndBusy() {
 	e.States.Set(state.Busy, false)
 	e.Pauses.Recheck() // Release the primary's commands, which were postponed meanwhile.
 	e.idle.Broadcast()
+}
+
+// busyGrace is how much later than other clients a covered session gets BUSY. With the usual settings the sentinels end
+// the script or replace the primary just as it yields, and an error makes some worker programs exit.
+const busyGrace = 2 * time.Second
+
+// endBusyGrace refuses the commands that have waited for the suspended one, once busyGrace is over.
+func (e *Engine) endBusyGrace() {
+	if s := &e.suspended; s.graceEndsMs != 0 && e.Now() >= s.graceEndsMs {
+		s.graceEndsMs = 0
+		e.Waiting.ResumeCovered(e.run)
+	}
 }
 
 // BusyError is the reply to other clients while a command has yielded, or nil.
@@ -160,6 +175,7 @@ func (e *Engine) callOnCoroutine(c *Call) bool {
 	s.saved = callState{
 		calls: e.newStack(), depth: 1, pending: effects.HeldOnce(), clock: e.Front.Clock, reply: cl.W.Split(c.mark),
 	}
+	s.graceEndsMs = e.Now().Add(e.Front.Duration(e.Front.BatchNs) + busyGrace) // Now is from before the command.
 	e.States.Set(state.Busy, true)
 	e.suspend(cl)
 	return false

@@ -87,6 +87,21 @@ func TestRecoveryDeliversMissedMessages(t *testing.T) {
 	listener.send("PING").gets("*3 $7 message $1 c $6 missed *2 $4 pong")
 }
 
+func TestDeposedPrimaryLetsSubscribersRecover(t *testing.T) {
+	n := newNode(t).serve()
+	listener, writer := n.connect(), n.connect()
+	listener.send("SUBSCRIBE c").gets("*3 $9 subscribe $1 c :1")
+	next := n.replica().promote(keep.Hog{})
+	n.batch(func() { n.lags = true })
+	writer.send("INCR n")
+	n.awaitCommand("incr")
+	n.demote()
+	listener.receive(func() bool { return listener.frames.Lost || listener.frames.Checkpoint.Flags.Has(keep.Moved) })
+	next.connect().send("PUBLISH c early").gets(":0")
+	says(t, listener.moveTo(next), keep.OK)
+	listener.gets("*3 $7 message $1 c $5 early")
+}
+
 func TestOutageHoldsASessionForItsWait(t *testing.T) {
 	for outageMs, want := range map[int]string{waitMs - 500: ":1", waitMs + 500: "-NOLEASE"} {
 		n := newNode(t).serve()
@@ -139,6 +154,30 @@ func TestHogGetsAnErrorAndKeepsItsSession(t *testing.T) {
 				bystander.gets(":0")
 			}
 		})
+	}
+}
+
+func TestBystanderOfAHogWaitsForAFailover(t *testing.T) {
+	for _, failsOver := range []bool{false, true} {
+		n := newNode(t).serve()
+		bystander, next := n.connect(), n.replica()
+		n.connect().send(endless)
+		hog := n.awaitHog()
+		bystander.send("INCR n")
+		n.awaitCommand("incr")
+		n.pass(time.Second)
+		n.batch(func() {
+			if n.Engine.Stats.ErrorReplies > 0 {
+				t.Error("the bystander is refused at once")
+			}
+		})
+		if failsOver {
+			says(t, bystander.moveTo(next.promote(hog)), keep.OK)
+			bystander.gets(":1")
+		} else {
+			n.pass(2 * time.Second)
+			bystander.gets("-BUSY")
+		}
 	}
 }
 

@@ -1,6 +1,8 @@
 package waiting
 
 import (
+	"slices"
+
 	"valkey/frontend/session"
 	"valkey/internal/clock"
 )
@@ -77,6 +79,13 @@ func (t *Table) Resume(run Run) (nextMs clock.Instant) {
 	}
 	t.resumePostponed(run)
 	return 0
+}
+
+// ResumeCovered admits the postponed commands of covered sessions again, and leaves the others waiting.
+func (t *Table) ResumeCovered(run Run) {
+	covered := slices.DeleteFunc(slices.Clone(t.postponed), func(cl *session.Client) bool { return !cl.Covered() })
+	t.postponed = slices.DeleteFunc(t.postponed, (*session.Client).Covered)
+	t.rerun(covered, session.BlockPostponed, run)
 }
 
 func (t *Table) resumePostponed(run Run) {
