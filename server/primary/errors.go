@@ -6,6 +6,7 @@ import "valkey/frontend/resp"
 const (
 	errNoPrimaryLink   = resp.Error("NOMASTERLINK Can't SYNC while not connected with my master")
 	errAwaitsSuccessor = resp.Error("LOADING This server has no in-sync set yet, and a full sync would discard receipts")
+	errAwaitsLease     = resp.Error("LOADING This server waits for the end of its predecessor's lease")
 	errPendingOutput   = resp.Error("ERR SYNC and PSYNC are invalid with pending output")
 	errFilterNeedsEOF  = resp.Error("ERR Filtered replica requires EOF capability")
 )

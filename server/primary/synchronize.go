@@ -39,6 +39,9 @@ func (p *Primary) Synchronize(cl *session.Client, y engine.Sync) error {
 		if p.sparesReceipts(cl.Replica) {
 			return errAwaitsSuccessor
 		}
+		if !p.AcceptedSet().IsZero() { // A snapshot without that set could look older than the replica's data.
+			return errAwaitsLease
+		}
 		if !strings.HasPrefix(y.ID, "?") {
 			p.Engine.Stats.PartialSyncsRefused++
 		}

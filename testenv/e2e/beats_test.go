@@ -101,3 +101,14 @@ func TestStrictMemberKeepsWhatAnotherLacks(t *testing.T) {
 		return len(testenv.Info(t, b.admin, "repl_backlog_histlen")) < len("1048576")
 	})
 }
+
+func TestStrictSuccessorMakesNoSnapshotBeforeItLeads(t *testing.T) {
+	a, b, _ := strictTrio(t, "--repl-diskless-sync-delay", "0")
+	b.stall()
+	a.sendHeld("SET k v\r\n")
+	b.lead(2, a)
+	a.follow(b)
+	b.awaitLease()
+	kept(t, b.Client(t).Do("EXISTS", "k"), "0")
+	begins(t, testenv.Info(t, b.admin, "sync_full"), "1")
+}
