@@ -137,14 +137,15 @@ func (v *survey) checkSpare(p *promise) {
 type longCommand struct {
 	Name   string `json:"name"`
 	Server string `json:"server"`
-	TookMs int64  `json:"took-ms"`
-	// TimeMs is when it ended, as a Unix time in milliseconds.
+	// TookMs includes the time that a write then took on a replica.
+	TookMs int64 `json:"took-ms"`
+	// TimeMs is when it ran, as a Unix time in milliseconds.
 	TimeMs int64 `json:"time-ms"`
 }
 
 // String is the warning of `status`.
 func (c *longCommand) String() string {
-	return fmt.Sprintf("%s kept %s busy for %d ms at %s, which is beyond the recovery time; clients with shorter "+
+	return fmt.Sprintf("%s on %s held clients for %d ms at %s, which is beyond the recovery time; clients with shorter "+
 		"timeouts may have repeated commands (see SLOWLOG GET)", c.Name, c.Server, c.TookMs,
 		time.UnixMilli(c.TimeMs).Format(timeLayout))
 }
@@ -158,12 +159,34 @@ func (v *survey) checkCommands(p *promise) {
 		}
 		for _, entry := range s.slowlog.Elems {
 			c, ok := parseSlowlogEntry(entry.Elems)
-			if ok && c.TookMs > longestMs && time.Since(time.UnixMilli(c.TimeMs)) < longCommandKept {
-				c.Server = s.record.Addr()
+			if !ok || 2*c.TookMs <= p.RecoverWithinMs || time.Since(time.UnixMilli(c.TimeMs)) >= longCommandKept {
+				continue
+			}
+			c.Server = s.record.Addr()
+			if c.TookMs += v.repeatMs(c); c.TookMs > longestMs {
 				p.LongCommand, longestMs = &c, c.TookMs
 			}
 		}
 	}
+}
+
+// repeatMs returns how long another server took for the same command right before or after c, or 0. A write runs on the
+// primary and then on its replicas, and strict mode waits for both.
+func (v *survey) repeatMs(c longCommand) (longest int64) {
+	const slackMs = 2000 // SLOWLOG has whole seconds, by different clocks.
+	for _, s := range v.servers {
+		if s.record.Addr() == c.Server {
+			continue
+		}
+		for _, entry := range s.slowlog.Elems {
+			other, ok := parseSlowlogEntry(entry.Elems)
+			apartMs := max(other.TimeMs-c.TimeMs, c.TimeMs-other.TimeMs)
+			if ok && other.Name == c.Name && apartMs <= max(c.TookMs, other.TookMs)+slackMs {
+				longest = max(longest, other.TookMs)
+			}
+		}
+	}
+	return longest
 }
 
 // parseSlowlogEntry reads an id, a time in seconds, a duration in microseconds, and the command's words.

@@ -65,8 +65,13 @@ func TestPromiseWarnsOfTheLongestRecentCommand(t *testing.T) {
 	if c := v.promise().LongCommand; c != nil {
 		t.Errorf("a short or an old command is reported: %s", c)
 	}
+	v.servers[1].slowlog = list(entry("sort", 900*time.Millisecond, time.Second))
+	v.servers[2].slowlog = list(entry("sort", 700*time.Millisecond, 0))
+	if c := v.promise().LongCommand; c == nil || c.TookMs != 1600 {
+		t.Errorf("a write that a replica has repeated is reported as %v", c)
+	}
 	v.servers[1].slowlog = list(entry("eval", 3*time.Second, time.Hour), entry("del", 2*time.Second, 0))
-	if c := v.promise().LongCommand; c == nil || !strings.HasPrefix(c.String(), "EVAL kept b:1 busy for 3000 ms") {
+	if c := v.promise().LongCommand; c == nil || !strings.HasPrefix(c.String(), "EVAL on b:1 held clients for 3000 ms") {
 		t.Errorf("the warning is %v", c)
 	}
 }
