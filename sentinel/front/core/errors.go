@@ -19,9 +19,10 @@ var (
 	errRetired  = errors.New("the server takes no new session on this link")
 	errSilent   = errors.New("the server does not answer")
 	errTooLarge = errors.New("its server is lost, and its requests or replies are more than it can carry")
-	errNoAnchor = errors.New("its server is lost, and it has state that cannot move, such as MONITOR or keyspace events")
-	ErrSuspect  = errors.New("a request has been outstanding in two crashes, and may be their cause")
-	errStuck    = errors.New("the client reads no reply, and sends more than a session can carry to the next primary")
+	errNoAnchor = errors.New("its server is lost, and it has state that cannot move, such as MONITOR or keyspace " +
+		"events, or strict mode has ended")
+	ErrSuspect = errors.New("a request has been outstanding in two crashes, and may be their cause")
+	errStuck   = errors.New("the client reads no reply, and sends more than a session can carry to the next primary")
 )
 
 // Reasons why a link is given up.
