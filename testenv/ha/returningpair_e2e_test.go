@@ -58,6 +58,7 @@ func (f strictFleet) outlastsThePair(wasPrimary bool) {
 
 	f.must(f.Start(pair...))
 	pairAnswers("late", "GET", "k")
+	f.must(f.Configure(survivor, "key-load-delay 600000")) // The pair's sentinels meet it while it loads.
 	f.must(f.Start(survivor))
 	f.awaitReply(f.Sentinels[1], "sync-diverged", "SENTINEL", "CKQUORUM", ha.Name)
 	f.must(f.Start(sentinel))

@@ -80,7 +80,7 @@ func isChosenSource(source, other *syncset.Report) bool {
 // way. A server that returns answers INFO first.
 func (o *Owner) MayBeChosenElsewhere(server *observe.Server) bool {
 	outdated := !server.Reported() || server.ReportAsked+syncset.Lease < server.InfoAsked
-	expected := o.Promised() && o.of(server) != nil && !server.Troubles[observe.Reporting].Found()
+	expected := o.Promised() && o.of(server) != nil && !server.WithholdsReport
 	return server.Role == observe.RolePrimary && outdated && expected || o.IsChosenElsewhere(server)
 }
 

@@ -24,6 +24,8 @@ type Strict struct {
 	periodOffset int64
 	// StateSince is when Report.State or Report.Run last changed.
 	StateSince time.Duration
+	// WithholdsReport is set if the last order got no report, for a cause that does not pass by itself as loading does.
+	WithholdsReport bool
 
 	sentAt time.Duration
 	// sent is the number of the in-sync set, or of the claim (the right to issue such sets), in the last order sent to the
@@ -75,6 +77,8 @@ func (s *Server) reported(r Reply, asked time.Duration) {
 	report, err := syncset.ParseReport(r.Text)
 	unaware := err != nil && s.MinSync == 0 && strings.HasPrefix(r.Text, "-ERR") && !Forbidden(r.Text)
 	s.note(Reporting, "")
+	isPassing := strings.HasPrefix(r.Text, "-LOADING") || strings.HasPrefix(r.Text, "-BUSY")
+	s.WithholdsReport = err != nil && !unaware && !isPassing
 	switch {
 	case unaware: // A stock server, or an older release, does not know strict mode.
 		s.Report, s.ReportAsked = syncset.Report{}, asked

@@ -362,6 +362,7 @@ func (s *Server) connected() {
 	s.InfoSent = 0
 	s.infosPending = 0
 	s.sentAt = 0
+	s.WithholdsReport = false
 	s.redialLiveness()
 }
 
