@@ -153,35 +153,35 @@ func (c *longCommand) String() string {
 // checkCommands finds the longest recent command. Replicas count too, since it may have cost its server the role.
 func (v *survey) checkCommands(p *promise) {
 	longestMs := p.RecoverWithinMs
-	for _, s := range v.servers {
+	for i, s := range v.servers {
 		if s.info != nil && s.slowlog.Kind != resp.KindArray {
 			p.Unchecked = append(p.Unchecked, "the SLOWLOG of "+s.record.Addr())
 		}
 		for _, entry := range s.slowlog.Elems {
 			c, ok := parseSlowlogEntry(entry.Elems)
-			if !ok || 2*c.TookMs <= p.RecoverWithinMs || time.Since(time.UnixMilli(c.TimeMs)) >= longCommandKept {
+			if !ok || time.Since(time.UnixMilli(c.TimeMs)) >= longCommandKept {
 				continue
 			}
 			c.Server = s.record.Addr()
-			if c.TookMs += v.repeatMs(c); c.TookMs > longestMs {
+			if isPrimary := i == 0; isPrimary && c.TookMs > p.RecoverWithinMs/4 {
+				c.TookMs += v.repeatMs(c)
+			}
+			if c.TookMs > longestMs {
 				p.LongCommand, longestMs = &c, c.TookMs
 			}
 		}
 	}
 }
 
-// repeatMs returns how long another server took for the same command right before or after c, or 0. A write runs on the
-// primary and then on its replicas, and strict mode waits for both.
+// repeatMs returns how long a replica took for the same command right after the primary's c, or 0. Strict mode waits
+// for both runs of a write.
 func (v *survey) repeatMs(c longCommand) (longest int64) {
 	const slackMs = 2000 // SLOWLOG has whole seconds, by different clocks.
-	for _, s := range v.servers {
-		if s.record.Addr() == c.Server {
-			continue
-		}
+	for _, s := range v.servers[1:] {
 		for _, entry := range s.slowlog.Elems {
 			other, ok := parseSlowlogEntry(entry.Elems)
-			apartMs := max(other.TimeMs-c.TimeMs, c.TimeMs-other.TimeMs)
-			if ok && other.Name == c.Name && apartMs <= max(c.TookMs, other.TookMs)+slackMs {
+			laterMs := other.TimeMs - c.TimeMs
+			if ok && other.Name == c.Name && laterMs >= 0 && laterMs <= max(c.TookMs, other.TookMs)+slackMs {
 				longest = max(longest, other.TookMs)
 			}
 		}

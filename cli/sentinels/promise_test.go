@@ -65,7 +65,8 @@ func TestPromiseWarnsOfTheLongestRecentCommand(t *testing.T) {
 	if c := v.promise().LongCommand; c != nil {
 		t.Errorf("a short or an old command is reported: %s", c)
 	}
-	v.servers[1].slowlog = list(entry("sort", 900*time.Millisecond, time.Second))
+	v.servers[0].slowlog = list(entry("sort", 600*time.Millisecond, time.Second))
+	v.servers[1].slowlog = list(entry("sort", time.Second, 0))
 	v.servers[2].slowlog = list(entry("sort", 700*time.Millisecond, 0))
 	if c := v.promise().LongCommand; c == nil || c.TookMs != 1600 {
 		t.Errorf("a write that a replica has repeated is reported as %v", c)
