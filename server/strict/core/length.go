@@ -45,10 +45,10 @@ func (p *Pace) Answered(sent, now time.Duration) {
 }
 
 // Length returns the lease length for the next heartbeat to ask for, in whole milliseconds. It is at least hint, the
-// length that the sentinels suggest. A lease beyond silence would delay every failover, so only a replica that is
-// always late gets one.
+// length that the sentinels suggest. A long lease delays the failover after a crash, so only a replica that is always
+// late gets more than a third of silence.
 func (p *Pace) Length(hint, silence time.Duration) time.Duration {
-	return max(hint, min(p.needed, max(silence, beatsPerLease*p.usual))).Truncate(time.Millisecond)
+	return max(hint, min(p.needed, max(silence/3, beatsPerLease*p.usual))).Truncate(time.Millisecond)
 }
 
 // AckLease returns the lease length that a replica's acknowledgement grants. asked is the length requested by the

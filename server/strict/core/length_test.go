@@ -109,7 +109,7 @@ func TestPaceSuitsTheRoundTrip(t *testing.T) {
 		if lapses := b.beat(100, roundTrip); lapses > 0 {
 			t.Fatalf("the lease lapses %d times with a round trip of %v", lapses, roundTrip)
 		}
-		if length := b.Length(short, lease); length > max(short, 3*roundTrip) {
+		if length := b.Length(short, syncset.SilenceMax); length > max(short, 3*roundTrip) {
 			t.Fatalf("a round trip of %v gets a lease of %v", roundTrip, length)
 		}
 	}
@@ -119,12 +119,12 @@ func TestPaceRecoversFromAStall(t *testing.T) {
 	b := beater{now: t0}
 	b.beat(10, time.Millisecond)
 	b.beat(1, time.Minute)
-	want(t, "after the stall", b.Length(short, lease), lease)
-	want(t, "with hasty sentinels", b.Length(short, lease/2), lease/2)
+	want(t, "after the stall", b.Length(short, syncset.SilenceMax), lease)
+	want(t, "with hasty sentinels", b.Length(short, 3*lease/4), lease/4)
 	for end := b.now + 5*lease; b.now < end; {
 		b.beat(1, time.Millisecond)
 	}
-	want(t, "five seconds later", b.Length(short, lease), short)
+	want(t, "five seconds later", b.Length(short, syncset.SilenceMax), short)
 }
 
 func TestAcknowledgementIsShortOnlyWhileBeatsAsk(t *testing.T) {
