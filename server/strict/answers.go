@@ -19,6 +19,8 @@ import (
 type answers struct {
 	run  string
 	stop context.CancelFunc
+	// greetedAt is when the link began, if the primary has asked for a short lease in its handshake, and otherwise 0.
+	greetedAt time.Duration
 
 	// granted is when the last heartbeat that asked for a lease arrived from the primary, on the sinceBoot clock, or 0 if
 	// none has.
@@ -52,6 +54,11 @@ func (m *Mode) answerBeats(l *link.Link, run string) {
 	m.Unlinked()
 	ctx, stop := context.WithCancel(context.Background())
 	a, history := &answers{run: run, stop: stop}, m.history.ID()
+	// The first acknowledgement comes before the first beat, and a full lease would delay a failover for a second.
+	if length := l.Offer().Lease; length != 0 {
+		a.greetedAt = sinceBoot()
+		a.asked.Store(int64(length))
+	}
 	m.answers, m.hog = a, ""
 	m.Engine.Workers.Go(func(server context.Context) {
 		defer context.AfterFunc(server, stop)()
@@ -104,7 +111,7 @@ func (a *answers) heard(b link.Beat) {
 // lease returns the length of the lease that an acknowledgement of the stream grants at time now.
 func (a *answers) lease(now time.Duration) time.Duration {
 	askedAt := time.Duration(a.granted.Load()) // heard stores granted after asked, so asked is valid once granted is set.
-	return core.AckLease(time.Duration(a.asked.Load()), askedAt, now)
+	return core.AckLease(time.Duration(a.asked.Load()), max(askedAt, a.greetedAt), now)
 }
 
 // uncommitted returns the offset from which another member of the in-sync set may lack the stream, and so from which

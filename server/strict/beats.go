@@ -77,6 +77,9 @@ func (m *Mode) SendBeats(cl *session.Client, run string) bool {
 	return true
 }
 
+// Lease implements replication.Beats.
+func (m *Mode) Lease() time.Duration { return m.rules.Hint(sinceBoot()) }
+
 func (b *beats) add(s *sender) bool {
 	b.senders = slices.DeleteFunc(b.senders, func(s *sender) bool { return s.ended.Load() })
 	if len(b.senders) == sendersMax {

@@ -3,11 +3,14 @@
 package e2e
 
 import (
+	"context"
+	"net"
 	"strconv"
 	"strings"
 	"testing"
 
 	"valkey/frontend/syncset"
+	"valkey/server/repl/link"
 	"valkey/server/strict/core"
 	"valkey/testenv"
 )
@@ -111,4 +114,23 @@ func TestStrictSuccessorMakesNoSnapshotBeforeItLeads(t *testing.T) {
 	b.awaitLease()
 	kept(t, b.Client(t).Do("EXISTS", "k"), "0")
 	begins(t, testenv.Info(t, b.admin, "sync_full"), "1")
+}
+
+func TestStrictHandshakeAsksForTheShortLease(t *testing.T) {
+	a, _, _ := strictTrio(t, "--repl-diskless-sync-delay", "0")
+	who := link.Introduction{Users: true, Version: "9.1.2", Offset: link.NoOffset}
+	var limits link.Limits
+	limits.Timeout.Store(int64(deadline))
+	a.hint()
+	l, err := link.Dial(t.Context(), link.Options{
+		Dial: func(context.Context) (net.Conn, error) { return net.Dial("tcp", a.Addr) },
+		Note: func(string) {}, Limits: &limits,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	if _, err := l.Ask(who); err != nil || l.Offer().Lease != syncset.LeaseMin {
+		t.Fatalf("the handshake asks for %v: %v", l.Offer().Lease, err)
+	}
 }

@@ -122,6 +122,8 @@ type Beats interface {
 	// SendBeats takes over cl's connection once its reply is sent, and sends heartbeats on it to renew the primary's lease
 	// (its right to serve). run is the replica's run id. SendBeats returns false if cl has no connection.
 	SendBeats(cl *session.Client, run string) bool
+	// Lease returns the length of the lease that the first heartbeat will ask for.
+	Lease() time.Duration
 }
 
 func sendBeats(c *engine.Call, run, history string) error {
@@ -140,7 +142,8 @@ type Users interface {
 }
 
 // offerUsers returns the reply to a replica that supports replicate-acl. The reply has the key used for acl_digest in
-// INFO, followed by the word "users" if the ACL users will be sent at the start of the stream.
+// INFO, followed by the word "users" if the ACL users will be sent at the start of the stream, and by the length
+// of a short lease. Replicas ignore words that they do not know.
 func offerUsers(c *engine.Call, r *session.Replica) string {
 	source := engine.Feature[Users](c.Server)
 	if source == nil {
@@ -148,10 +151,14 @@ func offerUsers(c *engine.Call, r *session.Replica) string {
 	}
 	key, shares := source.Offer()
 	r.TakesUsers, r.AwaitsUsers = true, shares
+	reply := "OK " + key
 	if shares {
-		return "OK " + key + " users"
+		reply += " users"
 	}
-	return "OK " + key
+	if beats := engine.Feature[Beats](c.Server); beats != nil && beats.Lease() < syncset.Lease {
+		reply += " " + link.LeasePrefix + syncset.FormatLease(beats.Lease())
+	}
+	return reply
 }
 
 // nodeID records the replica's cluster node id. It does so even if gossip has not introduced that node yet, because the

@@ -6,8 +6,10 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"valkey/frontend/resp"
+	"valkey/frontend/syncset"
 )
 
 // NoOffset stands for a missing replication offset: the replica has no history, or the primary is too old to count
@@ -69,6 +71,20 @@ type Offer struct {
 	Key string
 	// Shares is set if the primary will send its ACL users at the start of the replication stream.
 	Shares bool
+	// Lease is the length of the lease that a strict primary asks for, or 0 if it does not say.
+	Lease time.Duration
+}
+
+// LeasePrefix begins the word that carries Offer.Lease, in milliseconds.
+const LeasePrefix = "lease="
+
+func leaseAmong(words []string) (length time.Duration) {
+	for _, word := range words {
+		if ms, found := strings.CutPrefix(word, LeasePrefix); found {
+			length, _ = syncset.ParseLease(ms) // A malformed length counts as none.
+		}
+	}
+	return length
 }
 
 // Verdict is the outcome of a handshake: how the primary has answered PSYNC.
@@ -186,7 +202,7 @@ func (h *Handshake) Line(line string) (Step, error) {
 		return h.dual(q, line)
 	case askCapabilities:
 		if words := strings.Fields(line); h.who.Users && len(words) > 1 && words[0] == "+OK" {
-			h.offer = Offer{Key: words[1], Shares: slices.Contains(words[2:], "users")}
+			h.offer = Offer{Key: words[1], Shares: slices.Contains(words[2:], "users"), Lease: leaseAmong(words[2:])}
 		}
 	case askPort, askAddress, askNode:
 	}

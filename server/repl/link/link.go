@@ -242,7 +242,7 @@ func (l *Link) Ask(who Introduction) (Answer, error) {
 	return a, l.cause(err)
 }
 
-// Offer is what the primary said during Ask about replicating its ACL users.
+// Offer is what the primary said during Ask about its ACL users and its lease.
 func (l *Link) Offer() Offer { return l.offer }
 
 // IsRedis reports whether the primary has answered Ask as a Redis does.
