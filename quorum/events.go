@@ -1,6 +1,9 @@
 package quorum
 
 import (
+	"strings"
+	"unicode"
+
 	"github.com/rs/zerolog"
 
 	"valkey/quorum/core"
@@ -30,12 +33,15 @@ var levels = map[core.EventKind]zerolog.Level{
 	eventMismatch:       zerolog.WarnLevel,
 	core.EventDuplicate: zerolog.ErrorLevel,
 	core.EventHalted:    zerolog.ErrorLevel,
+
+	core.EventRaftWarning: zerolog.WarnLevel,
+	core.EventRaftError:   zerolog.ErrorLevel,
 }
 
 // repeats marks the events whose logging is rate-limited, because a peer can trigger them at will.
 var repeats = map[core.EventKind]bool{
 	core.EventRefused: true, core.EventNewer: true, core.EventDuplicate: true, core.EventStepDown: true,
-	eventVersion: true, eventMismatch: true,
+	eventVersion: true, eventMismatch: true, core.EventRaftWarning: true, core.EventRaftError: true,
 }
 
 // tell logs an event. For EventRefused it also closes the peer's incoming connection.
@@ -45,6 +51,9 @@ func (l *loop) tell(e core.Event) {
 		_ = a.conn.Close() // A peer that sends invalid messages has to dial again.
 	}
 	key := string(e.Kind) + e.Peer
+	if e.Kind == core.EventRaftWarning || e.Kind == core.EventRaftError {
+		key += strings.Map(withoutDigits, e.Text) // One of raft's messages must not suppress another.
+	}
 	if repeats[e.Kind] {
 		if at, ok := l.told[key]; ok && now-at < tellEvery {
 			return
@@ -74,4 +83,12 @@ func levelOf(k core.EventKind) zerolog.Level {
 		return level
 	}
 	return zerolog.InfoLevel
+}
+
+// withoutDigits drops the characters in which repetitions of one message may differ.
+func withoutDigits(r rune) rune {
+	if unicode.Is(unicode.ASCII_Hex_Digit, r) {
+		return -1
+	}
+	return r
 }

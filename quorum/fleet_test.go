@@ -309,6 +309,9 @@ func (n *node) store(b []wire.Batch) {
 
 // noted logs an event in f.said.
 func (f *fleet) noted(n *node, e core.Event) {
+	if e.Kind == core.EventRaftWarning {
+		e.Text = "" // The wording belongs to the library.
+	}
 	line := fmt.Sprintf("%7.2fs %s: %s %s %s", f.Now.Seconds(), n.id, e.Kind, e.Peer, e.Text)
 	f.said = append(f.said, strings.TrimRight(line, " "))
 }

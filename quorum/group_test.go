@@ -757,3 +757,20 @@ func TestClosedGroupAnswers(t *testing.T) {
 		}
 	})
 }
+
+func TestWarningsOfRaftAreLogged(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newShell(t, "a", "b")
+		s.start()
+		defer s.stop()
+		s.formed()
+		leader, other := s.leader(), s.other()
+		other.stop()
+		defer other.start()
+		time.Sleep(5 * time.Second)
+		got := leader.log.about("Raft warns")
+		if len(got) != 1 || !strings.Contains(got[0], `"level":"warn"`) || !strings.Contains(got[0], "quorum") {
+			t.Errorf("a leader that loses its majority logs %q", got)
+		}
+	})
+}

@@ -2,7 +2,6 @@ package core
 
 import (
 	"errors"
-	"fmt"
 	"time"
 
 	"go.etcd.io/raft/v3"
@@ -101,7 +100,7 @@ func newConsensus(s services, machine Machine, disk wire.State, founded bool) (c
 		PreVote:                   true,
 		ReadOnlyOption:            raft.ReadOnlySafe,
 		StepDownOnRemoval:         true,
-		Logger:                    quietLogger{},
+		Logger:                    raftLog{s.out, meta.Group},
 	})
 	if err == nil && (founded || len(disk.Snapshot.GetMetadata().GetConfState().GetVoters()) == 1) {
 		err = c.rn.Campaign()
@@ -293,20 +292,3 @@ func (c *consensus) apply(m *pb.Message) {
 		c.disk.put(write{batch: wire.Batch{Snapshot: snap}})
 	}
 }
-
-// quietLogger discards raft's log, because this package's events report what matters. A panic in raft is a bug of this
-// package.
-type quietLogger struct{}
-
-func (quietLogger) Debug(...any)                {}
-func (quietLogger) Debugf(string, ...any)       {}
-func (quietLogger) Info(...any)                 {}
-func (quietLogger) Infof(string, ...any)        {}
-func (quietLogger) Warning(...any)              {}
-func (quietLogger) Warningf(string, ...any)     {}
-func (quietLogger) Error(...any)                {}
-func (quietLogger) Errorf(string, ...any)       {}
-func (l quietLogger) Fatal(v ...any)            { l.Panic(v...) }
-func (l quietLogger) Fatalf(f string, v ...any) { l.Panicf(f, v...) }
-func (l quietLogger) Panicf(f string, v ...any) { l.Panic(fmt.Sprintf(f, v...)) }
-func (quietLogger) Panic(v ...any)              { panic("BUG: raft: " + fmt.Sprint(v...)) }

@@ -84,6 +84,9 @@ const (
 	EventRefused   EventKind = "message refused"
 	EventNewer     EventKind = "entry of a newer version refused"
 	EventHalted    EventKind = "takes no part any more"
+
+	EventRaftWarning EventKind = "Raft warns"
+	EventRaftError   EventKind = "Raft reports an error"
 )
 
 // Event is something for the operator's log.
