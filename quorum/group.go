@@ -26,7 +26,8 @@ type Group struct {
 	// node belongs to the loop's goroutine.
 	node *core.Node
 	// disk belongs to the writer goroutine.
-	disk *diskLog
+	disk  *diskLog
+	probe diskProbe
 	// boot is the number of times that the folder has been opened.
 	boot uint64
 	// zero is the origin of the node's monotonic clock.
@@ -109,6 +110,7 @@ func Open(o Options) (*Group, error) {
 	}
 	g.versions.Store(&versionReport{legacy: g.loadLegacy()})
 	g.saveLegacy()
+	g.probe.file = disk.lock
 	g.mu.saw = map[string]Peer{}
 	g.publish()
 	return g, nil

@@ -175,6 +175,7 @@ func (l *loop) write() {
 		}
 		err := l.g.disk.append(batches)
 		for pause := retryFirst; err != nil; pause = min(2*pause, retryMax) {
+			l.g.probe.logError.Store(new(err))
 			l.g.opts.Log.Error().Err(err).
 				Msg("The log of the sentinels' group cannot be written; this one does not vote until it can")
 			if !l.pause(pause) {
@@ -182,6 +183,7 @@ func (l *loop) write() {
 			}
 			err = l.g.disk.rewrite()
 		}
+		l.g.probe.logError.Store(nil)
 		l.g.written <- struct{}{} // This never blocks: the loop receives it before the node begins another write.
 	}
 }

@@ -78,6 +78,8 @@ type Member struct {
 	Match uint64
 	// Silent is the time since the member was last heard here. It is 0 for the local member.
 	Silent time.Duration
+	// Unheard has the myids of the members that this one last said it hears only through a relay, or not at all.
+	Unheard []string
 }
 
 // Status returns this member's view of its group at the time now.
@@ -123,7 +125,8 @@ func (n *Node) Members(now time.Duration) (out []Member) {
 	progress := n.log.rn.Status().Progress
 	for _, m := range n.table.Members {
 		out = append(out, Member{ID: m.ID, Raft: m.Raft, Addr: m.Addr, Voter: m.Voter, Leading: m.Raft == n.log.leader,
-			Leaving: m.Leaving != roster.Staying, Match: progress[m.Raft].Match, Silent: m.Silence})
+			Leaving: m.Leaving != roster.Staying, Match: progress[m.Raft].Match, Silent: m.Silence,
+			Unheard: n.table.Unheard(m)})
 	}
 	slices.SortStableFunc(out, func(a, b Member) int { return cmp.Compare(a.ID, b.ID) })
 	return out

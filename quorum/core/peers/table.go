@@ -362,3 +362,19 @@ func (t *Table) Neighbors() []wire.Neighbor {
 	}
 	return out[:min(len(out), wire.MembersMax)]
 }
+
+// Unheard returns the myids of the members that m does not hear directly, by its last announcement.
+func (t *Table) Unheard(m Member) (ids []string) {
+	var neighbors []wire.Neighbor
+	if m.Raft == t.Self.Raft {
+		neighbors = t.Neighbors()
+	} else if m.Peer != nil {
+		neighbors = m.Peer.Said.Peers
+	}
+	for _, n := range neighbors {
+		if !n.Heard && t.Self.Roster.Is(n.Raft, n.ID) {
+			ids = append(ids, n.ID)
+		}
+	}
+	return ids
+}
