@@ -235,11 +235,13 @@ func (s *Sentinel) stand() {
 		DiskSlow: st.Disk == quorum.DiskSlow, DiskStuck: st.Disk == quorum.DiskStuck,
 		OtherDisksStuck: st.Disk == quorum.DiskOthersStuck,
 	}
+	var heard []monitor.Member
 	places := map[string]string{}
 	for _, m := range members {
-		next.Members = append(next.Members, m.ID)
+		heard = append(heard, monitor.Member{ID: m.ID, Voter: m.Voter, Silent: m.Silent, Unheard: m.Unheard})
 		places[m.ID] = m.Addr
 	}
+	next.SetMembers(heard)
 	s.enter()
 	defer s.leave()
 	next.InContact = st.InContact && s.caught

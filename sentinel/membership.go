@@ -7,6 +7,7 @@ import (
 	"valkey/frontend/outlook"
 	"valkey/frontend/resp"
 	"valkey/sentinel/ledger"
+	"valkey/sentinel/monitor"
 )
 
 var quorumSub = sub("quorum", -3, "9.1.0", "Shows or changes the group of Sentinels that decides.", membership,
@@ -62,6 +63,7 @@ func askGroup(c *call, request func(context.Context) error) error {
 
 // groupStatus answers QUORUM STATUS.
 func groupStatus(c *call) {
+	c.s.step(monitor.StatusAsked{})
 	st := c.s.group.Status()
 	number := func(n uint64) func() { return func() { c.Reply.Int(int64(n)) } }
 	text := func(s string) func() { return func() { c.Reply.BulkString(s) } }
@@ -80,7 +82,7 @@ func groupStatus(c *call) {
 		{"address", text(c.s.address())}, {"text", text(c.s.sayGroup(st))},
 		{"availability-zone", text(c.s.config.AvailabilityZone)},
 		{"outlook", text(outlook.Outlook{Expiry: c.s.certificates.Expiry(), Reach: c.s.monitor.Reach()}.String())},
-		{"behind", truth(st.Behind)},
+		{"behind", truth(st.Behind)}, {"readiness", text(c.s.monitor.Readiness().String())},
 	}
 	c.Reply.Map(len(rows))
 	for _, r := range rows {

@@ -28,6 +28,7 @@ func rehearse(c *call) error {
 // afterRehearsal asks the monitor for a failover rehearsal (a dry run), and calls write for the reply once the monitor
 // answers. That may be at once, for example if a recent rehearsal is good enough.
 func (c *call) afterRehearsal(wish monitor.RehearseNow, write func(*resp.Writer) error) error {
+	c.s.lookAtGroup()
 	req, _, answered := c.s.ask(func(req uint64) monitor.Event {
 		wish.Req = req
 		return wish

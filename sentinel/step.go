@@ -67,6 +67,8 @@ func (s *Sentinel) perform(a monitor.Action) {
 		s.propose(a)
 	case monitor.Confirm:
 		s.confirm(a)
+	case monitor.ProbeDisk:
+		s.inGroup(s.group.ProbeDisk, func(err error) { s.step(monitor.Outcome{ID: a.ID, Err: err}) })
 	case monitor.Hurry:
 		s.group.Hurry()
 	case monitor.Emit:

@@ -25,6 +25,7 @@ type (
 	Disconnect     = env.Disconnect
 	Emit           = env.Emit
 	Global         = env.Global
+	ProbeDisk      = env.ProbeDisk
 	Hurry          = env.Hurry
 	KnownSentinel  = env.KnownSentinel
 	Level          = env.Level
@@ -138,11 +139,8 @@ type Rehearsed struct {
 	Failure string
 }
 
-// Standing reports this sentinel's status in its group; see [env.Standing].
-type Standing env.Standing
-
-// Trouble returns why the group could decide nothing now, with the remedy; "" if it could.
-func (s Standing) Trouble() string { return env.Standing(s).Obstacle().String() }
+// StatusAsked says that another sentinel or an operator is about to read [Monitor.Readiness].
+type StatusAsked struct{}
 
 // Tick says that the time returned by [Monitor.Deadline] has come.
 type Tick struct{}
@@ -305,6 +303,7 @@ func (Applied) event()         {}
 func (Restored) event()        {}
 func (Outcome) event()         {}
 func (Confirmed) event()       {}
+func (StatusAsked) event()     {}
 func (Standing) event()        {}
 func (WatchPrimary) event()    {}
 func (RemovePrimary) event()   {}

@@ -15,6 +15,7 @@ import (
 	"valkey/sentinel/monitor/observe"
 	"valkey/sentinel/monitor/outside"
 	"valkey/sentinel/monitor/rehearsal"
+	"valkey/sentinel/monitor/rollcall"
 	"valkey/sentinel/monitor/verdict"
 	"valkey/sentinel/warning"
 )
@@ -38,6 +39,7 @@ type diagnosis struct {
 	pauses       *verdict.Pauses
 	registration *registration
 	census       *census
+	roll         *rollcall.Roll
 	lookAt       time.Duration
 
 	// hasOwnObstacle is set if the last check found an obstacle to a failover, although the group was able to make
@@ -60,11 +62,7 @@ func (d *diagnosis) noAuthority() warning.Warning {
 	case f.Agreed == nil:
 		return warning.NotRegistered.With()
 	}
-	witnesses, _ := d.outsiders.Witnesses()
-	if n := f.InContact(f.Agreed.Watchers...) + witnesses; n < f.Config.Quorum {
-		return warning.BelowQuorum.With(strconv.Itoa(f.Config.Quorum), strconv.Itoa(n))
-	}
-	return d.outsiders.Overtaken()
+	return cmp.Or(d.roll.Obstacle(), d.outsiders.Overtaken())
 }
 
 // allAnswer reports whether no known sentinel is down.
@@ -145,12 +143,13 @@ func (d *diagnosis) mistakes() (list []warning.Warning) {
 	if w := d.losses().ofAnyMachine(); w.Found() && !d.losses().ofPrimary().Found() {
 		list = append(list, w)
 	}
+	list = slices.Concat(list, d.roll.Faults(), d.roll.Delays())
 	return d.forecast().risks(f.Clashes(list))
 }
 
 func (d *diagnosis) forecast() forecast { return forecast{d.fleet, d.owner, d.rehearsal} }
 
-func (d *diagnosis) losses() losses { return losses{d.fleet, d.owner, d.rehearsal, d.chooser} }
+func (d *diagnosis) losses() losses { return losses{d.fleet, d.owner, d.rehearsal, d.chooser, d.roll} }
 
 // slowPrimary warns if the primary's slow fsyncs delay every write, and a replica has a much faster disk.
 func (d *diagnosis) slowPrimary() (none warning.Warning) {
@@ -208,6 +207,7 @@ func (d *diagnosis) run() {
 			f.Warn(w)
 		}
 	}
+	d.roll.Update()
 	obstacle := d.obstacle()
 	if obstacle.Found() && f.Primary.Down() {
 		note(obstacle.About(f.Primary.Label()+" would not be failed over:"), lookEvery, time.Minute)

@@ -11,6 +11,7 @@ import (
 	"valkey/sentinel/monitor/insync"
 	"valkey/sentinel/monitor/observe"
 	"valkey/sentinel/monitor/rehearsal"
+	"valkey/sentinel/monitor/rollcall"
 	"valkey/sentinel/warning"
 )
 
@@ -21,6 +22,7 @@ type losses struct {
 	owner     *insync.Owner
 	rehearsal *rehearsal.Rehearsal
 	chooser   *candidate.Chooser
+	roll      *rollcall.Roll
 }
 
 // outage returns why writes would not resume if the servers in lost were gone, assuming that the sentinels can decide.
@@ -67,14 +69,16 @@ func lacksServers(w warning.Warning) bool {
 
 // ofMachine is the outage that the loss of a server's machine would bring, with the servers and sentinels on it.
 func (l losses) ofMachine(s *observe.Server) warning.Warning {
-	if !l.hasMachines() {
-		return l.outage(func(other *observe.Server) bool { return other == s })
+	hasMachines := l.hasMachines()
+	lost := func(other *observe.Server) bool { return other == s || hasMachines && l.isOn(other.Addr.Host, s) }
+	decision := rollcall.Failover
+	if !lost(l.fleet.Primary) {
+		decision = rollcall.NewSet
 	}
-	lost := func(other *observe.Server) bool { return l.isOn(other.Addr.Host, s) }
-	if w := l.outage(lost); w.Found() {
+	if w := l.outage(lost); w.Found() || decision == rollcall.NewSet && !l.owner.Promised() {
 		return w
 	}
-	return l.lacksSentinels(s, lost(l.fleet.Primary))
+	return l.lacksSentinels(func(id string) bool { return hasMachines && l.isOn(l.hostOf(id, s), s) }, decision)
 }
 
 // ofAnyMachine returns a warning if losing any single machine would stop writes. It prefers a warning about a lack of
@@ -116,31 +120,36 @@ func (l losses) isOn(host string, s *observe.Server) bool {
 	return l.fleet.Same(ledger.Addr{Host: host, Port: s.Addr.Port}, s.Addr)
 }
 
-// lacksSentinels warns if the sentinels left after the loss of the machine of s would be too few to replace the primary
-// or, in strict mode, to drop a member from the in-sync set. hasPrimary says whether the primary is on that machine.
-func (l losses) lacksSentinels(s *observe.Server, hasPrimary bool) (none warning.Warning) {
-	f := l.fleet
-	needed := (len(f.Peers)+1)/2 + 1
-	if hasPrimary {
-		needed = max(needed, f.Config.Quorum)
+// hostOf returns the host of the sentinel with the given id, as the server s would know it; "" if it is unknown.
+func (l losses) hostOf(id string, s *observe.Server) string {
+	switch known := l.fleet.Sentinels[id]; {
+	case id == l.fleet.ID:
+		return s.OwnHost()
+	case known != nil:
+		return known.Address().Host
 	}
-	running, left := 1, 0
-	if !l.isOn(s.OwnHost(), s) {
-		left++
-	}
-	for _, p := range f.Peers {
-		if p.Down() {
-			continue
+	return ""
+}
+
+// lacksSentinels warns if the sentinels could make the decision d now, but not without those on one machine.
+func (l losses) lacksSentinels(isOnMachine func(id string) bool, d rollcall.Decision) (none warning.Warning) {
+	without := func(lost func(id string) bool) warning.Warning {
+		short := l.roll.Without(lost, d)
+		// If they are too few even now, an obstacle says so.
+		if !short.Found() || l.roll.Without(func(string) bool { return false }, d).Found() {
+			return none
 		}
-		running++
-		if !l.isOn(p.Addr.Host, s) {
-			left++
+		return warning.MachineRisk.With(strconv.Itoa(short.Left), strconv.Itoa(short.Needed))
+	}
+	members := l.fleet.Standing.Members
+	if w := without(isOnMachine); w.Found() || slices.ContainsFunc(members, isOnMachine) || len(l.roll.Faults()) == 0 {
+		return w
+	}
+	// A fault may have used up the spare sentinel, and the addresses of containers do not show who shares a machine.
+	for _, member := range members {
+		if w := without(func(id string) bool { return id == member }); w.Found() {
+			return w.About("if " + l.roll.Name(member) + " is lost with it,")
 		}
 	}
-	matters := hasPrimary || l.owner.Promised()
-	// If too few sentinels run even now, another obstacle reports that.
-	if !matters || left >= needed || running < needed {
-		return none
-	}
-	return warning.MachineRisk.With(strconv.Itoa(left), strconv.Itoa(needed))
+	return none
 }

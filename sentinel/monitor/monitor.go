@@ -16,6 +16,7 @@ import (
 	"valkey/sentinel/monitor/failover"
 	"valkey/sentinel/monitor/observe"
 	"valkey/sentinel/monitor/rehearsal"
+	"valkey/sentinel/monitor/rollcall"
 	"valkey/sentinel/warning"
 )
 
@@ -41,6 +42,7 @@ type Monitor struct {
 	// watches has the watched primaries, by name.
 	watches map[string]*watch
 	census  *census
+	caller  *rollcall.Caller
 
 	// deadline is when the next timer is due, as of the last Step; 0 means none.
 	deadline time.Duration
@@ -65,7 +67,7 @@ func New(c Config, now time.Duration) *Monitor {
 	}
 	e.Epoch, r.coverage = c.CurrentEpoch, e.NewTimer(r.checkCoverage)
 	r.world = observe.NewWorld(e, r.upgrade)
-	m := &Monitor{world: r.world, registry: r, watches: map[string]*watch{}}
+	m := &Monitor{world: r.world, registry: r, watches: map[string]*watch{}, caller: rollcall.NewCaller(r.world)}
 	m.census = &census{watches: m.watches, clusters: map[string]*cluster{}}
 	m.tiltEnd = e.NewTimer(m.endTilt)
 	for _, s := range c.Primaries {
@@ -124,6 +126,8 @@ func (m *Monitor) take(ev Event) {
 		w.Answered(ev.ID, ev.Err)
 	case Confirmed:
 		w.Answered(ev.ID, ev.Err)
+	case StatusAsked:
+		m.caller.ProbeDisk()
 	case Standing:
 		m.stand(env.Standing(ev))
 	default:
@@ -134,7 +138,7 @@ func (m *Monitor) take(ev Event) {
 // watch begins to watch a primary.
 func (m *Monitor) watch(s Settings) *watch {
 	m.world.Epoch = max(m.world.Epoch, s.ConfigEpoch)
-	w := newWatch(s, m.registry, m.census, &m.crashes, &m.pacer)
+	w := m.newWatch(s)
 	m.watches[s.Name] = w
 	m.pacer.Fleets = len(m.watches)
 	w.fleet.Primary.Event(Warning, "+monitor", " quorum "+strconv.Itoa(s.Quorum))
@@ -228,6 +232,7 @@ func (m *Monitor) stand(s env.Standing) {
 		m.world.LogRarely(warning.Removed.With())
 	}
 	m.world.Standing, m.standingSeen = s, true
+	m.caller.Update()
 	if s.Formed && (!was.Formed || s.Group != was.Group) && r.level > 1 {
 		// The leader learns a member's level when its link connects, and dials once in a PING period.
 		m.world.LevelDue = m.world.Now + m.world.Timings.PingPeriod*3/2

@@ -82,10 +82,17 @@ func (r request) upgrade(feature string, again func()) {
 	r.fleet.Propose(r.then(again), &ledger.Upgrade{Level: ledger.LevelControl})
 }
 
-// rehearse starts a dry run of a failover, and answers when it has ended or the wait has timed out. With ifStale,
-// recent results are enough.
+// rehearse starts a dry run of a failover and a roll call of the sentinels, and answers when both have ended or timed
+// out. With ifStale, a recent dry run is enough.
 func (r request) rehearse(ifStale bool) {
-	done := func() { r.answer(nil, "") }
+	pending := 2
+	done := func() {
+		pending--
+		if pending == 0 {
+			r.answer(nil, "")
+		}
+	}
+	r.diagnosis.roll.Call(done)
 	if ifStale {
 		r.rehearsal.Ask(questionWaitMax, done)
 	} else {

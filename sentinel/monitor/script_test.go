@@ -130,6 +130,12 @@ func (e *stage) act(a Action) {
 		e.rehearsed(a)
 	case Propose:
 		e.proposed(a)
+	case ProbeDisk: // `info disk` sets the error, or hang.
+		if why := e.infos["disk"]; why == "" {
+			e.queue = append(e.queue, Outcome{ID: a.ID})
+		} else if why != "hang" {
+			e.queue = append(e.queue, Outcome{ID: a.ID, Err: errors.New(why)})
+		}
 	case Confirm:
 		e.print("confirm")
 		if e.hold {
@@ -260,6 +266,9 @@ func (e *stage) sentinel(a Send, addr string) Reply {
 		if r.Text = e.infos["probe "+addr]; r.Text == "" {
 			r.Items = []string{"group-id", cmp.Or(group, "1"), "in-contact", cmp.Or(e.infos["contact "+addr], "yes")}
 			r.Items = append(r.Items, strings.Fields(e.infos["status "+addr])...)
+			if told := e.infos["readiness "+addr]; told != "" {
+				r.Items = append(r.Items, "outlook", outlook.Outlook{}.String(), "readiness", told)
+			}
 		}
 	case "MYID":
 		r.Text = cmp.Or(e.infos["myid "+addr], e.announced(addr))

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"valkey/frontend/outlook"
 	"valkey/internal/hosts"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor/observe"
@@ -88,9 +89,9 @@ func (m *Monitor) InfoCache(name string) ([]CachedInfo, bool) {
 
 // Quorum is the result of CKQUORUM: whether the sentinels could agree on a failover now, and carry it out.
 type Quorum struct {
-	// Usable counts the sentinels that answer, this one included.
+	// Usable counts the sentinels that could do their part of a failover, this one included.
 	Usable int
-	// Quorum is set if the usable sentinels are enough to declare the primary down.
+	// Quorum is set if enough sentinels would find the primary down.
 	Quorum bool
 	// Majority is set if the sentinels that answer are a majority of all known ones, or if this sentinel is in contact
 	// with its Raft group.
@@ -116,12 +117,7 @@ func (m *Monitor) Usable(name string) (Quorum, bool) {
 	return view(m, name, func(w *watch) Quorum {
 		f := w.fleet
 		d := w.diagnosis
-		usable := 1
-		for _, p := range f.Peers {
-			if !p.Down() {
-				usable++
-			}
-		}
+		n := d.roll.Count()
 		obstacle, warnings := cmp.Or(d.noAuthority(), w.owner.Obstacle()), d.mistakes()
 		if obstacle.Kind == warning.AmongStock && d.stockDecides() {
 			obstacle, warnings = warning.Warning{}, append(warnings, obstacle)
@@ -158,12 +154,22 @@ func (m *Monitor) Usable(name string) (Quorum, bool) {
 			return text == ""
 		})
 		return Quorum{
-			Usable: usable, Quorum: usable >= f.Config.Quorum, Majority: 2*usable > len(f.Peers)+1 || f.Standing.InContact,
-			Group: !obstacle.Found(), Paused: paused, Steady: f.Standing.Steady,
+			Usable: n.Usable, Quorum: n.Watching >= f.Config.Quorum,
+			Majority: 2*n.Answering > len(f.Peers)+1 || f.Standing.InContact,
+			Group:    !obstacle.Found(), Paused: paused, Steady: f.Standing.Steady,
 			Why:       cmp.Or(obstacle, w.outsiders.Rival()).String(),
 			Uncounted: warning.Join(w.outsiders.Uncounted()...), Warnings: strings.Join(texts, "; "),
 		}
 	})
+}
+
+// Readiness returns what this sentinel tells the others about its own ability to take part in failovers.
+func (m *Monitor) Readiness() *outlook.Readiness {
+	r := m.caller.Readiness()
+	for _, w := range m.inOrder() {
+		r.Add(w.fleet.Name, w.diagnosis.roll.Watch())
+	}
+	return &r
 }
 
 // Settled reports whether a newly formed group is ready for FAILOVER FORCE on the named primary. The group must list

@@ -14,6 +14,7 @@ import (
 	"valkey/sentinel/monitor/observe"
 	"valkey/sentinel/monitor/outside"
 	"valkey/sentinel/monitor/rehearsal"
+	"valkey/sentinel/monitor/rollcall"
 	"valkey/sentinel/monitor/verdict"
 	"valkey/sentinel/warning"
 )
@@ -37,14 +38,14 @@ type watch struct {
 	diagnosis    *diagnosis
 }
 
-func newWatch(s Settings, r *registry, c *census, crashes *failover.Crashes, pacer *rehearsal.Pacer) *watch {
-	w := &watch{}
+func (m *Monitor) newWatch(s Settings) *watch {
+	w, r := &watch{}, m.registry
 	f := r.world.Watch(s, w.run)
 	w.fleet = f
 	w.survey = classify.New(f)
 	w.proposer = &env.Proposer{Env: f.Env, Timer: f.Timer, Name: f.Name}
 	w.owner = insync.New(f, w.survey)
-	w.rehearsal = rehearsal.New(f, w.survey, w.owner, pacer)
+	w.rehearsal = rehearsal.New(f, w.survey, w.owner, &m.pacer)
 	w.outsiders, w.chooser = outside.New(f, w.survey), candidate.New(f, w.survey, w.owner)
 	w.registration = &registration{fleet: f, survey: w.survey, registry: r, proposer: w.proposer}
 	w.pauses = &verdict.Pauses{Fleet: f}
@@ -52,12 +53,12 @@ func newWatch(s Settings, r *registry, c *census, crashes *failover.Crashes, pac
 		Fleet: f, Survey: w.survey, Owner: w.owner, Outsiders: w.outsiders, Chooser: w.chooser, Pauses: w.pauses,
 		Proposer: w.proposer,
 	}
-	w.driver = &failover.Driver{Judge: w.judge, Rehearsal: w.rehearsal, Crashes: crashes}
+	w.driver = &failover.Driver{Judge: w.judge, Rehearsal: w.rehearsal, Crashes: &m.crashes}
 	w.corrector = &failover.Corrector{Judge: w.judge}
 	w.setUpdater = &failover.SetUpdater{Judge: w.judge, Driver: w.driver, Corrector: w.corrector}
 	w.diagnosis = &diagnosis{
 		fleet: f, owner: w.owner, rehearsal: w.rehearsal, outsiders: w.outsiders, chooser: w.chooser, pauses: w.pauses,
-		registration: w.registration, census: c,
+		registration: w.registration, census: m.census, roll: rollcall.New(m.caller, f, w.outsiders),
 	}
 	w.restored()
 	return w

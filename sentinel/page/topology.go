@@ -226,9 +226,6 @@ func (v *views) fleet(g *Group) fleet {
 	if f.Obstacle = r["failover-obstacle"]; f.Obstacle == "" && v.noQuorum != nil {
 		f.Obstacle = web.Printable(v.noQuorum.Error())
 	}
-	if f.Obstacle == "" && g.Tilted {
-		f.Obstacle = "this sentinel is in TILT mode"
-	}
 	f.Possible, f.State = f.Obstacle == "", f.state()
 	f.Problems = f.problems(others)
 	return f

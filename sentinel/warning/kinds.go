@@ -35,6 +35,13 @@ var (
 		"sentinel neither votes nor leads", "check that the disk works and is not full")
 	OtherDisksStuck = declare(blocks, "other-disks-stuck", "most sentinels of the group answer, but have written "+
 		"nothing to their .quorum folders for 10 s", "check that their disks work and are not full")
+	NoMajority = declare(blocks, "no-majority", "<n> voters could store a decision, and it takes <m>",
+		"repair the disks that the warnings name, and start the sentinels that are down")
+	SentinelUnfit = declare(warns, "sentinel-unfit", "<sentinel> is not counted: <cause>", "<remedy>")
+	SentinelLate  = declare(warns, "sentinel-late", "<sentinel> would delay a failover that needs it: <cause>",
+		"give all sentinels the same settings and a working disk")
+	SentinelsApart = declare(warns, "sentinels-apart", "sentinels depend on a third to reach each other: <links>",
+		"open the sentinels' port between all of them, in both directions")
 	DiskSlow = declare(warns, "disk-slow", "the disk of the .quorum folder is slow, which delays elections and "+
 		"failovers", fasterDisk)
 	LogInMemory = declare(warns, "log-in-memory", "the group's log cannot be written (<error>) and is kept in memory, "+
@@ -210,7 +217,7 @@ var (
 func Risks() []*Kind {
 	return []*Kind{
 		CertificateExpires, CertificateExpired, CannotLoad, OtherSettings, StaleLogin, ZoneRisk, FewReplicas,
-		RehearsalFailed, WouldRefuseWrites, NeededReplica, MachineRisk,
+		RehearsalFailed, WouldRefuseWrites, NeededReplica, MachineRisk, SentinelUnfit, SentinelLate, SentinelsApart,
 	}
 }
 
@@ -288,7 +295,7 @@ func Kinds() []*Kind {
 	return []*Kind{
 		NoServer, Listening, NoGroup, AmongStock, Joining, NoLeader, SlowElection, Removed, NewerLog, DiskStuck,
 		OtherDisksStuck, DiskSlow, LogInMemory, OtherVersion, FewVotes, VotesWithheld, VotesChanging,
-		MemberSilent, UnevenCoverage,
+		MemberSilent, UnevenCoverage, NoMajority, SentinelUnfit, SentinelLate, SentinelsApart,
 		NotRegistered, AddressConflict, BelowQuorum, PrimaryIsReplica, NoReplica, NoCandidate, PromotionRefused,
 		ProposalsRefused, FailoverAborted, DriverReplaced, NoSwitchover, AddressOverruled, NotSaved,
 		Paused, BudgetSpent, UnfitTarget, OlderMembers,

@@ -337,9 +337,11 @@ func (n *node) stand() {
 		Removed: st.Removed, Pledged: st.Pledged, Halted: st.Halted, Need: st.Need, Known: st.Known, Steady: st.Steady,
 		Needed: st.Needed, Successor: st.Successor,
 	}
+	var heard []monitor.Member
 	for _, m := range n.Node.Members(n.World.Now) {
-		s.Members = append(s.Members, m.ID)
+		heard = append(heard, monitor.Member{ID: m.ID, Voter: m.Voter, Silent: m.Silent, Unheard: m.Unheard})
 	}
+	s.SetMembers(heard)
 	n.admitter.Stands(n.World.Now, s)
 	n.step(s)
 }
@@ -514,6 +516,8 @@ func (n *node) act(a monitor.Action) {
 			func(err error) { n.step(monitor.Outcome{ID: a.ID, Err: err}) })
 	case monitor.Confirm:
 		n.confirm(func(err error) { n.step(monitor.Confirmed{ID: a.ID, Err: err}) })
+	case monitor.ProbeDisk:
+		n.After(n.Slow, func() { n.step(monitor.Outcome{ID: a.ID}) })
 	case monitor.Hurry:
 		n.Arrive(n.World.Between(0, handing), core.Hurry{})
 	case monitor.Emit:
@@ -603,6 +607,7 @@ func (n *node) serve(_ endpoint, commands [][]string) reply {
 		contact := map[bool]string{true: "yes", false: "no"}[n.status().InContact]
 		return reply{items: []string{
 			"group-id", n.group().String(), "in-contact", contact, "ledger-level", itoa(ledger.LevelMax),
+			"outlook", outlook.Outlook{}.String(), "readiness", n.mon.Readiness().String(),
 		}}
 	case "SENTINEL MASTER":
 		return n.record(cmd[2])

@@ -56,7 +56,7 @@ var quorumBase = []string{"quorum/core/peers", "quorum/core/roster", "quorum/cor
 var monitorStages = []string{
 	"sentinel/warning", "sentinel/ledger", "sentinel/monitor/env", "sentinel/monitor/observe",
 	"sentinel/monitor/classify", "sentinel/monitor/insync", "sentinel/monitor/rehearsal", "sentinel/monitor/candidate",
-	"sentinel/monitor/outside", "sentinel/monitor/verdict", "sentinel/monitor/failover",
+	"sentinel/monitor/outside", "sentinel/monitor/rollcall", "sentinel/monitor/verdict", "sentinel/monitor/failover",
 }
 
 // clusterParts lists the packages below server/cluster/core. Each may import those before it.
@@ -152,6 +152,7 @@ var rooms = []room{
 	layer(monitorStages, "sentinel/monitor/rehearsal", 2),
 	layer(monitorStages, "sentinel/monitor/candidate", 2),
 	{path: "sentinel/monitor/outside", floor: 2, may: before(monitorStages, "sentinel/monitor/insync"), pure: true},
+	layer(monitorStages, "sentinel/monitor/rollcall", 2),
 	layer(monitorStages, "sentinel/monitor/verdict", 2),
 	layer(monitorStages, "sentinel/monitor/failover", 2),
 	{path: "sentinel/monitor", floor: 2, may: monitorStages, pure: true},

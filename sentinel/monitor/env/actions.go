@@ -72,6 +72,9 @@ type Propose struct {
 // before it acts on a server in the group's name. A Confirmed with the same ID follows.
 type Confirm struct{ ID uint64 }
 
+// ProbeDisk asks for a durable write to the disk of the group's log. It is answered by Outcome, unless the disk hangs.
+type ProbeDisk struct{ ID uint64 }
+
 // Hurry tells the group that a decision is urgent, so that it replaces a silent leader at once. It has no answer.
 type Hurry struct{}
 
@@ -143,6 +146,7 @@ func (Send) action()       {}
 func (Rehearse) action()   {}
 func (Propose) action()    {}
 func (Confirm) action()    {}
+func (ProbeDisk) action()  {}
 func (Hurry) action()      {}
 func (Emit) action()       {}
 func (Note) action()       {}

@@ -62,6 +62,12 @@ type Standing struct {
 	Known int
 	// Members are the ids of the group's voters and learners.
 	Members []string
+	// Learners are the members without a vote.
+	Learners []string
+	// Silent are the members that have not been heard for some seconds, not even through a relay.
+	Silent []string
+	// Gaps are the missing links between the members that are not silent.
+	Gaps []Gap
 
 	// Zone is this sentinel's availability-zone.
 	Zone string
@@ -70,6 +76,9 @@ type Standing struct {
 	// Certificates counts how often this sentinel has loaded its certificates, so that a reload can be noticed.
 	Certificates uint64
 }
+
+// Gap says that the member with the id To does not hear the member From directly.
+type Gap struct{ From, To string }
 
 // Has reports whether a sentinel is a member.
 func (s Standing) Has(id string) bool { return slices.Contains(s.Members, id) }
@@ -126,7 +135,14 @@ func (e *Env) Confirm(then func(error)) {
 	e.Do(Confirm{ID: id})
 }
 
-// Answered passes the outcome of the Propose or Confirm with the given id to its callback.
+// ProbeDisk asks for a durable write to the disk of the group's log, and calls then with the outcome.
+func (e *Env) ProbeDisk(then func(error)) {
+	id := e.Number()
+	e.awaited[id] = then
+	e.Do(ProbeDisk{ID: id})
+}
+
+// Answered passes the outcome of the Propose, Confirm or ProbeDisk with the given id to its callback.
 func (e *Env) Answered(id uint64, err error) {
 	if then := e.awaited[id]; then != nil {
 		delete(e.awaited, id)

@@ -24,10 +24,11 @@ type Sentinel struct {
 	// Level is the newest format level of ledger records that the sentinel can read; 0 until it has said so.
 	Level int
 
-	// Zone, Expiry and Reach are from the sentinel's last status reply. Unlike Identity, they are kept across connections.
-	Zone   string
-	Expiry outlook.Expiry
-	Reach  outlook.Reach
+	// These fields are from the sentinel's last status reply. Unlike Identity, they are kept across connections.
+	Zone      string
+	Expiry    outlook.Expiry
+	Reach     outlook.Reach
+	Readiness outlook.Readiness
 
 	link *Link
 	// peers has one Peer for each primary that the sentinel watches with this one. It is never empty.
@@ -53,8 +54,9 @@ type Identity struct {
 	// Status is the error reply to SENTINEL QUORUM STATUS, if there was one.
 	Status string
 
-	// refreshAt is when to ask for the status again, to update the sentinel's Zone, Expiry and Reach. It is 0 if the
-	// sentinel does not send those, or is being asked.
+	// StatusAsked is when the status was last asked for, and StatusHeard when it last arrived.
+	StatusAsked, StatusHeard time.Duration
+	// refreshAt is when to ask for the status again. It is 0 if the sentinel sends no outlook, or is being asked.
 	refreshAt time.Duration
 }
 
@@ -74,6 +76,9 @@ type Peer struct {
 	View View
 	// Shared is set once the peer has been seen to watch this fleet's primary.
 	Shared bool
+	// RegisterBy is the time from which the ledger should list the peer as a watcher; 0 if it cannot be expected to.
+	// Package rollcall sets it.
+	RegisterBy time.Duration
 }
 
 // View is how another sentinel sees the primary, by its reply to SENTINEL PRIMARY.
@@ -104,6 +109,9 @@ func (s *Sentinel) Replaced() bool { return s.MyID != "" && s.MyID[0] != '-' && 
 func (s *Sentinel) Genuine() bool {
 	return s.link.Answers() && (s.MyID == s.ID || unknownCommand(s.MyID))
 }
+
+// Address returns where the sentinel is dialled.
+func (s *Sentinel) Address() ledger.Addr { return s.link.Addr }
 
 // Users returns the number of watched primaries that share the connection to this sentinel.
 func (s *Sentinel) Users() int { return len(s.peers) }
@@ -150,6 +158,7 @@ func (p *Peer) AskView() {
 
 // AskStatus asks whether the peer is a stock sentinel, or in which group.
 func (p *Peer) AskStatus() {
+	p.StatusAsked, p.refreshAt = p.Fleet.Now, 0
 	p.request(func(r Reply) {
 		fields := r.fields()
 		p.Group, p.Ours = fields["group-id"]
@@ -158,6 +167,9 @@ func (p *Peer) AskStatus() {
 		told := outlook.Parse(fields["outlook"])
 		p.Zone = excerpt(fields["availability-zone"])
 		p.Expiry, p.Reach = told.Expiry, told.Reach
+		p.Readiness, p.StatusHeard = outlook.ParseReadiness(fields["readiness"]), p.Fleet.Now
+		p.Readiness.Mute = excerpt(p.Readiness.Mute)
+		p.Readiness.DiskError = p.Readiness.DiskError[:min(len(p.Readiness.DiskError), troubleBytesMax)]
 		if fields["outlook"] != "" {
 			p.refreshAt = p.Fleet.Now + p.Fleet.Timings.InfoPeriod
 		}
@@ -165,11 +177,18 @@ func (p *Peer) AskStatus() {
 	}, []string{"SENTINEL", "QUORUM", "STATUS"})
 }
 
-// RefreshOutlook asks for the peer's status again when that is due, to update Zone, Expiry and Reach. It sets no timer,
-// since it is soon enough to ask when the fleet is next examined anyway.
+// OwesStatus reports whether a sentinel that sends an outlook has yet to answer AskStatus.
+func (s *Sentinel) OwesStatus() bool { return s.refreshAt == 0 }
+
+// HastenStatus has the status asked for every second or so, so that the end of a fault is seen soon.
+func (p *Peer) HastenStatus() {
+	p.refreshAt = min(p.refreshAt, p.StatusHeard+p.Fleet.Timings.AskPeriod/2)
+}
+
+// RefreshOutlook asks for the peer's status again when that is due. It sets no timer, since it is soon enough to ask
+// when the fleet is next examined anyway.
 func (p *Peer) RefreshOutlook() {
 	if p.refreshAt != 0 && p.Fleet.Now >= p.refreshAt && p.Up() && !p.Full() {
-		p.refreshAt = 0
 		p.AskStatus()
 	}
 }

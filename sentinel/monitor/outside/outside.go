@@ -270,10 +270,10 @@ func (o *Outsiders) PassOver() {
 	}
 }
 
-// Witnesses counts the outsiders that count towards the quorum, and how many of them find the primary down. Stock
-// sentinels always count. Non-stock ones whose group cannot decide count if that makes a majority of all known
-// sentinels: one sentinel may serve as the third for two fleets, but can be in the group of only one.
-func (o *Outsiders) Witnesses() (all, down int) {
+// Witnesses lists the outsiders that count towards the quorum. Stock sentinels always count. Non-stock ones whose group
+// cannot decide count if that makes a majority of all known sentinels: one sentinel may serve as the third for two
+// fleets, but can be in the group of only one.
+func (o *Outsiders) Witnesses() []*observe.Peer {
 	f, list := o.fleet, o.watching
 	if n := slices.IndexFunc(list, func(p *observe.Peer) bool { return !p.Stock() }); n >= 0 {
 		list = list[:n]
@@ -281,12 +281,17 @@ func (o *Outsiders) Witnesses() (all, down int) {
 	if f.Agreed != nil && 2*(f.InContact(f.Agreed.Watchers...)+len(list)+len(o.idle)) > len(f.Peers)+1 {
 		list = slices.Concat(list, o.idle)
 	}
-	for _, p := range list {
+	return list
+}
+
+// Reports counts the witnesses that find the primary down.
+func (o *Outsiders) Reports() (down int) {
+	for _, p := range o.Witnesses() {
 		if p.View.Down && p.Current(p.View.Heard) {
 			down++
 		}
 	}
-	return len(list), down
+	return down
 }
 
 // Follow adopts the primary that a sentinel outside the group has promoted. That sentinel's report is enough, as among

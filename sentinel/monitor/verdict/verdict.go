@@ -227,7 +227,7 @@ func (j *Judge) tally(s *observe.Server) (records []ledger.Record) {
 	if p.Down != nil && p.Failover == nil && len(counted) < p.Down.Quorum {
 		return []ledger.Record{&ledger.Up{Ref: p.Ref}}
 	}
-	_, witnesses := j.Outsiders.Witnesses()
+	witnesses := j.Outsiders.Reports()
 	if !s.Down() || len(counted)+witnesses < f.Config.Quorum {
 		return nil
 	}

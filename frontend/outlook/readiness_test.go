@@ -1,0 +1,34 @@
+package outlook
+
+import (
+	"strconv"
+	"testing"
+)
+
+func TestReadinessNeverMisstatesAPrimary(t *testing.T) {
+	watch := func(n int) Watch { return Watch{Quorum: 2 + n%2, DownAfterMs: 5000, Blind: n%7 == 0} }
+	for _, primaries := range []int{1, 100, 10 * othersMax} {
+		sent := Readiness{Disk: DiskWorks}
+		for n := range primaries {
+			sent.Add(strconv.Itoa(n), watch(n))
+		}
+		told := ParseReadiness(sent.String())
+		for n := range primaries {
+			got := told.Of(strconv.Itoa(n))
+			if isLeftOut := primaries > othersMax && got == (Watch{}); got != watch(n) && !isLeftOut {
+				t.Fatalf("primary %d of %d: %+v, want %+v", n, primaries, got, watch(n))
+			}
+		}
+	}
+}
+
+func FuzzReadiness(f *testing.F) {
+	f.Add(`{"disk":"failed","disk_error":"x","usual":{"quorum":2},"others":{"7":{"blind":true}},"later":1}`)
+	f.Add("")
+	f.Fuzz(func(t *testing.T, text string) {
+		first := ParseReadiness(text)
+		if second := ParseReadiness(first.String()); second.String() != first.String() {
+			t.Errorf("%+v becomes %+v", first, second)
+		}
+	})
+}

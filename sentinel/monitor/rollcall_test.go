@@ -1,0 +1,165 @@
+package monitor
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"valkey/frontend/outlook"
+	"valkey/sentinel/monitor/env"
+)
+
+// trio is a stage with three sentinels and a quorum of 2. S2 is on the primary's machine, and S3 on a replica's.
+type trio struct {
+	*stage
+	standing Standing
+}
+
+func newTrio(t *testing.T) *trio {
+	t.Helper()
+	e := &trio{rehearsing(t, 0, nil), Standing{Formed: true, Leader: "S1", InContact: true, Group: "1"}}
+	e.standing.Members = []string{"S1", "S2", "S3"}
+	e.step(e.standing)
+	e.setQuorum("2")
+	for n := 2; n <= 3; n++ {
+		e.live[sentinelAt(n)] = "PONG"
+		e.tell(outlook.Readiness{Disk: outlook.DiskWorks}, n)
+		e.step(HelloHeard{Payload: fmt.Sprintf("10.0.0.%d,26379,S%d,0,m,10.0.0.1,6379,0", n-1, n)})
+		e.other([]string{fmt.Sprint("S", n), "watch", "m"})
+	}
+	e.pass(2)
+	return e
+}
+
+func sentinelAt(n int) string { return fmt.Sprintf("10.0.0.%d:26379", n-1) }
+
+func (e *trio) setQuorum(n string) {
+	e.step(SetPrimary{Name: "m", Options: []Option{{Name: "quorum", Value: n}}})
+}
+
+// tell sets what the sentinels with the given numbers say about themselves.
+func (e *trio) tell(r outlook.Readiness, sentinels ...int) {
+	for _, n := range sentinels {
+		e.infos["readiness "+sentinelAt(n)] = r.String()
+	}
+}
+
+// pass lets time pass, and repeats the group's status as the shell does.
+func (e *trio) pass(seconds int) {
+	for range seconds {
+		e.step(e.standing)
+		e.advance(time.Second)
+	}
+}
+
+// check runs CKQUORUM.
+func (e *trio) check() Quorum {
+	e.t.Helper()
+	e.out, e.quiet = nil, nil
+	e.step(RehearseNow{Name: "m", IfStale: true})
+	for end := e.now + questionWaitMax; !strings.Contains(strings.Join(e.out, "\n"), "answer: "); {
+		if e.now > end {
+			e.t.Fatal("CKQUORUM is not answered")
+		}
+		e.advance(time.Millisecond)
+	}
+	u, _ := e.mon.Usable("m")
+	return u
+}
+
+func TestOnlySentinelsThatCanActAreCounted(t *testing.T) {
+	readOnly := outlook.Readiness{Disk: outlook.DiskFailed, DiskError: "read-only"}
+	tilted := outlook.Readiness{Disk: outlook.DiskWorks, Mute: "it is in TILT mode"}
+	watching := func(w outlook.Watch) outlook.Readiness { return outlook.Readiness{Disk: outlook.DiskWorks, Usual: w} }
+	tell := func(r outlook.Readiness, sentinels ...int) func(*trio) {
+		return func(e *trio) { e.tell(r, sentinels...) }
+	}
+	cut := func(from, to string, seconds int) func(*trio) {
+		return func(e *trio) {
+			e.standing.Gaps = []env.Gap{{From: from, To: to}}
+			e.pass(seconds)
+		}
+	}
+	hang := func(seconds int) func(*trio) {
+		return func(e *trio) {
+			e.infos["disk"] = "hang"
+			e.step(StatusAsked{})
+			e.pass(seconds)
+		}
+	}
+	remove := func(e *trio) { e.other([]string{"S3", "unwatch", "m"}) }
+	silence := func(e *trio) {
+		e.standing.Silent = []string{"S3"}
+		e.pass(1)
+	}
+	reportNeeded := func(e *trio) {
+		e.setQuorum("3")
+		e.tell(readOnly, 3)
+	}
+	for name, c := range map[string]struct {
+		fault  func(*trio)
+		usable int
+		// obstacle and warning are parts of the reply; "" means that there is none.
+		obstacle, warning string
+		machineRisk       bool
+	}{
+		"all is well":            {func(*trio) {}, 3, "", "", false},
+		"older releases":         {tell(outlook.Readiness{}, 2, 3), 3, "", "", false},
+		"an endless probe":       {tell(outlook.Readiness{Disk: outlook.DiskProbing}, 3), 3, "", "", false},
+		"a read-only disk":       {tell(readOnly, 3), 2, "", "10.0.0.2:26379 is not counted", true},
+		"one beside the primary": {tell(readOnly, 2), 2, "", "(read-only)", false},
+		"two read-only disks":    {tell(readOnly, 2, 3), 1, "[no-majority]", "(read-only)", false},
+		"a report needs no disk": {reportNeeded, 2, "", "(read-only)", true},
+		"the own disk":           {func(e *trio) { e.infos["disk"] = "EIO" }, 2, "", "this sentinel is not", true},
+		"a slow write":           {hang(3), 3, "", "[sentinel-late]", false},
+		"a hanging write":        {hang(11), 2, "", "a write hangs", true},
+		"one in TILT":            {tell(tilted, 3), 2, "", "TILT", true},
+		"two in TILT":            {tell(tilted, 2, 3), 1, "[below-quorum]", "TILT", false},
+		"the name is removed":    {remove, 2, "", "does not monitor", true},
+		"a silent member":        {silence, 2, "", "[machine-risk]", true},
+		"a brief gap":            {cut("S1", "S3", 1), 3, "", "", false},
+		"a relay on the primary": {cut("S1", "S3", 2), 3, "", "does not hear this sentinel", true},
+		"a relay elsewhere":      {cut("S2", "S3", 2), 3, "", "[sentinels-apart]", false},
+		"one without replicas":   {tell(watching(outlook.Watch{Blind: true}), 3), 2, "", "no replica", false},
+		"two without replicas":   {tell(watching(outlook.Watch{Blind: true}), 2, 3), 1, "[no-new-links]", "no replica", false},
+		"a long down-after":      {tell(watching(outlook.Watch{DownAfterMs: 3600000}), 3), 3, "", "is 3600000", false},
+	} {
+		e := newTrio(t)
+		c.fault(e)
+		u := e.check()
+		has := func(text, part string) bool { return strings.Contains(text, part) && (part != "" || text == "") }
+		risk := strings.Contains(u.Warnings, "without the machine of "+serverA)
+		if u.Usable != c.usable || (u.Quorum && u.Group) != (c.obstacle == "") || risk != c.machineRisk ||
+			!has(e.field("failover-obstacle"), c.obstacle) || !has(u.Warnings, c.warning) {
+			t.Errorf("%s: %+v", name, u)
+		}
+	}
+}
+
+func TestFaultsOfSentinelsShowAndEndWithoutACheck(t *testing.T) {
+	e := newTrio(t)
+	e.tell(outlook.Readiness{Disk: outlook.DiskFailed}, 3)
+	e.infos["disk"] = "EIO"
+	e.pass(12)
+	if why := e.field("failover-obstacle"); !strings.Contains(why, "[no-majority]") {
+		t.Errorf("with two failed disks, the obstacle is %q", why)
+	}
+	e.tell(outlook.Readiness{Disk: outlook.DiskWorks}, 3)
+	e.pass(2)
+	if why := e.field("failover-obstacle"); why != "" {
+		t.Errorf("after the repair, the obstacle is %q", why)
+	}
+}
+
+func TestAFaultCostsTheSpareSentinelWhereMachinesAreUnknown(t *testing.T) {
+	e := newTrio(t)
+	e.step(Resolved{Host: "10.0.0.1", IP: "127.0.0.1"})
+	if why := e.field("loss-obstacle"); why != "" {
+		t.Errorf("without a fault: %s", why)
+	}
+	e.other([]string{"S3", "unwatch", "m"})
+	if why := e.field("loss-obstacle"); !strings.Contains(why, "is lost with it") {
+		t.Errorf("with a fault: %q", why)
+	}
+}

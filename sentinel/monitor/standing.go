@@ -1,0 +1,50 @@
+package monitor
+
+import (
+	"slices"
+	"time"
+
+	"valkey/sentinel/monitor/env"
+)
+
+// silentAfter is how long a member may send nothing and still count. Members announce themselves every second.
+const silentAfter = 3 * time.Second
+
+// Standing reports this sentinel's status in its group; see [env.Standing].
+type Standing env.Standing
+
+// Trouble returns why the group could decide nothing now, with the remedy; "" if it could.
+func (s Standing) Trouble() string { return env.Standing(s).Obstacle().String() }
+
+// Member is a member of the group, as this sentinel hears it.
+type Member struct {
+	ID    string
+	Voter bool
+	// Silent is the time since the member was last heard.
+	Silent time.Duration
+	// Unheard has the ids of the members that this one does not hear directly.
+	Unheard []string
+}
+
+// SetMembers records the group's members, and what they hear of each other. A sentinel that has lost its
+// log is listed twice until its former identity has left.
+func (s *Standing) SetMembers(members []Member) {
+	isHeard := func(id string) bool {
+		return slices.ContainsFunc(members, func(m Member) bool { return m.ID == id && m.Silent < silentAfter })
+	}
+	for _, m := range members {
+		s.Members = append(s.Members, m.ID)
+		if !m.Voter {
+			s.Learners = append(s.Learners, m.ID)
+		}
+		if !isHeard(m.ID) {
+			s.Silent = append(s.Silent, m.ID)
+			continue
+		}
+		for _, id := range m.Unheard {
+			if id != m.ID && isHeard(id) {
+				s.Gaps = append(s.Gaps, env.Gap{From: id, To: m.ID})
+			}
+		}
+	}
+}
