@@ -59,6 +59,9 @@ func (w *watch) findings() (records [][]Field) {
 		}
 		add(w.lossFinding(s))
 	}
+	for _, fault := range w.diagnosis.roll.Faults() {
+		add(finding{check: "group", server: f.Primary, problem: fault})
+	}
 	return records
 }
 

@@ -141,12 +141,13 @@ func (l losses) lacksSentinels(isOnMachine func(id string) bool, d rollcall.Deci
 		}
 		return warning.MachineRisk.With(strconv.Itoa(short.Left), strconv.Itoa(short.Needed))
 	}
-	members := l.fleet.Standing.Members
-	if w := without(isOnMachine); w.Found() || slices.ContainsFunc(members, isOnMachine) || len(l.roll.Faults()) == 0 {
+	f := l.fleet
+	isPlaced := isOnMachine(f.ID) || slices.ContainsFunc(f.Peers, func(p *observe.Peer) bool { return isOnMachine(p.ID) })
+	if w := without(isOnMachine); w.Found() || isPlaced || len(l.roll.Faults()) == 0 {
 		return w
 	}
 	// A fault may have used up the spare sentinel, and the addresses of containers do not show who shares a machine.
-	for _, member := range members {
+	for _, member := range f.Standing.Members {
 		if w := without(func(id string) bool { return id == member }); w.Found() {
 			return w.About("if " + l.roll.Name(member) + " is lost with it,")
 		}

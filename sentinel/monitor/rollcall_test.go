@@ -111,7 +111,7 @@ func TestOnlySentinelsThatCanActAreCounted(t *testing.T) {
 		"one beside the primary": {tell(readOnly, 2), 2, "", "(read-only)", false},
 		"two read-only disks":    {tell(readOnly, 2, 3), 1, "[no-majority]", "(read-only)", false},
 		"a report needs no disk": {reportNeeded, 2, "", "(read-only)", true},
-		"the own disk":           {func(e *trio) { e.infos["disk"] = "EIO" }, 2, "", "this sentinel is not", true},
+		"the own disk":           {func(e *trio) { e.infos["disk"] = "EIO" }, 2, "", "10.0.9.1:0 is not", true},
 		"a slow write":           {hang(3), 3, "", "[sentinel-late]", false},
 		"a hanging write":        {hang(11), 2, "", "a write hangs", true},
 		"one in TILT":            {tell(tilted, 3), 2, "", "TILT", true},
@@ -119,7 +119,7 @@ func TestOnlySentinelsThatCanActAreCounted(t *testing.T) {
 		"the name is removed":    {remove, 2, "", "does not monitor", true},
 		"a silent member":        {silence, 2, "", "[machine-risk]", true},
 		"a brief gap":            {cut("S1", "S3", 1), 3, "", "", false},
-		"a relay on the primary": {cut("S1", "S3", 2), 3, "", "does not hear this sentinel", true},
+		"a relay on the primary": {cut("S1", "S3", 2), 3, "", "does not hear sentinel 10.0.9.1", true},
 		"a relay elsewhere":      {cut("S2", "S3", 2), 3, "", "[sentinels-apart]", false},
 		"one without replicas":   {tell(watching(outlook.Watch{Blind: true}), 3), 2, "", "no replica", false},
 		"two without replicas":   {tell(watching(outlook.Watch{Blind: true}), 2, 3), 1, "[no-new-links]", "no replica", false},
@@ -144,6 +144,9 @@ func TestFaultsOfSentinelsShowAndEndWithoutACheck(t *testing.T) {
 	e.pass(12)
 	if why := e.field("failover-obstacle"); !strings.Contains(why, "[no-majority]") {
 		t.Errorf("with two failed disks, the obstacle is %q", why)
+	}
+	if findings, _ := e.mon.Findings("m"); strings.Count(fmt.Sprint(findings), "{code sentinel-unfit}") != 2 {
+		t.Errorf("REHEARSE says %v", findings)
 	}
 	e.tell(outlook.Readiness{Disk: outlook.DiskWorks}, 3)
 	e.pass(2)

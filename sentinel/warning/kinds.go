@@ -206,7 +206,7 @@ var (
 	NeededReplica = declare(warns, "needed-replica", "the primary would refuse writes: <directive> is <n>, and <m> "+
 		"replicas would count", "start another replica on another machine, or lower the directive")
 	MachineRisk = declare(warns, "machine-risk", "writes would not resume: <n> sentinels would be left, and it takes <m>",
-		"run three or more on as many machines, with a quorum below their number")
+		"keep three or more working on as many machines, with a quorum below their number")
 	PromotionRenamed = declare(blocks, "promotion-renamed", "a promotion needs a command that is renamed or removed: "+
 		"<replicas and commands>", "give the sentinels its new name by sentinel rename-command, or use ACL rules instead")
 	PromotionDenied = declare(blocks, "promotion-denied", "a promotion needs a command that this sentinel's user may "+

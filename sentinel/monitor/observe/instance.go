@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor/env"
 )
 
@@ -36,6 +37,11 @@ func (i *Instance) Silent() bool {
 
 // OwnHost is the host under which this sentinel announces itself to the instance.
 func (i *Instance) OwnHost() string { return cmp.Or(i.Fleet.Global.AnnounceIP, i.localIP) }
+
+// OwnAddress is OwnHost with the port that this sentinel announces.
+func (i *Instance) OwnAddress() ledger.Addr {
+	return ledger.Addr{Host: i.OwnHost(), Port: i.Fleet.port()}
+}
 
 // Publish sends this sentinel's hello to the instance if it is due. If hold is set, the hello is postponed by
 // publishRetry.

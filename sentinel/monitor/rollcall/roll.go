@@ -232,8 +232,10 @@ func (r *Roll) Delays() (list []warning.Warning) {
 func (r *Roll) Name(id string) string {
 	f := r.fleet
 	switch known := f.Sentinels[id]; {
-	case id == f.ID:
+	case id == f.ID && f.Primary.OwnHost() == "":
 		return "this sentinel"
+	case id == f.ID:
+		return "sentinel " + f.Primary.OwnAddress().String()
 	case known != nil:
 		return "sentinel " + f.Shown(known.Address()).String()
 	}
