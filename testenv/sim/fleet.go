@@ -133,10 +133,7 @@ var names = func() (all [200]string) {
 // New builds a fleet and starts it. The servers of primary i are Servers[i*(1+Replicas)] and the ones after it.
 func New(s Shape) *Fleet {
 	w := virtual.NewWorld(s.Seed)
-	net := &network{
-		w: w, endpoints: map[string]endpoint{}, cuts: map[[2]string]bool{}, rejects: map[[2]string]time.Duration{},
-	}
-	f := newFleet(w, net, s, 0)
+	f := newFleet(w, newNetwork(w), s, 0)
 	f.newServer("other", otherHost)
 	if s.Kept {
 		f.kept = newKeptSessions(f)

@@ -38,6 +38,12 @@ type network struct {
 	stock []*stock
 }
 
+func newNetwork(w *virtual.World) *network {
+	return &network{
+		w: w, endpoints: map[string]endpoint{}, cuts: map[[2]string]bool{}, rejects: map[[2]string]time.Duration{},
+	}
+}
+
 func (n *network) reaches(from, to string) bool { return !n.cuts[[2]string{from, to}] }
 
 func (n *network) both(a, b string) bool { return n.reaches(a, b) && n.reaches(b, a) }

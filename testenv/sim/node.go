@@ -335,7 +335,7 @@ func (n *node) stand() {
 	s := monitor.Standing{
 		Formed: st.Formed, Leader: st.Leader, InContact: st.InContact && n.caught, Group: st.Group.String(),
 		Removed: st.Removed, Pledged: st.Pledged, Halted: st.Halted, Need: st.Need, Known: st.Known, Steady: st.Steady,
-		Needed: st.Needed, Successor: st.Successor,
+		Needed: st.Needed, Successor: st.Successor, DiskStuck: st.Disk == core.DiskStuck,
 	}
 	var heard []monitor.Member
 	for _, m := range n.Node.Members(n.World.Now) {
