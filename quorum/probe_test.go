@@ -7,7 +7,6 @@ import (
 	"syscall"
 	"testing"
 	"testing/synctest"
-	"time"
 
 	"valkey/internal/vfs"
 )
@@ -46,10 +45,7 @@ func TestProbeShowsWhetherAnEntryCouldBeStored(t *testing.T) {
 		s.formed()
 		expect := func(what string, want error) {
 			t.Helper()
-			time.Sleep(2 * retryMax)
-			if err := b.g.ProbeDisk(t.Context()); !errors.Is(err, want) {
-				t.Errorf("%s: %v, want %v", what, err, want)
-			}
+			s.wait(2*retryMax, what, func() bool { return errors.Is(b.g.ProbeDisk(t.Context()), want) })
 		}
 		expect("a good disk", nil)
 		disk.readOnly.Store(true)

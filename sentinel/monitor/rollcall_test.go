@@ -72,6 +72,7 @@ func TestOnlySentinelsThatCanActAreCounted(t *testing.T) {
 	readOnly := outlook.Readiness{Disk: outlook.DiskFailed, DiskError: "read-only"}
 	tilted := outlook.Readiness{Disk: outlook.DiskWorks, Mute: "it is in TILT mode"}
 	watching := func(w outlook.Watch) outlook.Readiness { return outlook.Readiness{Disk: outlook.DiskWorks, Usual: w} }
+	blind := watching(outlook.Watch{Blind: true})
 	tell := func(r outlook.Readiness, sentinels ...int) func(*trio) {
 		return func(e *trio) { e.tell(r, sentinels...) }
 	}
@@ -121,8 +122,8 @@ func TestOnlySentinelsThatCanActAreCounted(t *testing.T) {
 		"a brief gap":            {cut("S1", "S3", 1), 3, "", "", false},
 		"a relay on the primary": {cut("S1", "S3", 2), 3, "", "does not hear sentinel 10.0.9.1", true},
 		"a relay elsewhere":      {cut("S2", "S3", 2), 3, "", "[sentinels-apart]", false},
-		"one without replicas":   {tell(watching(outlook.Watch{Blind: true}), 3), 2, "", "no replica", false},
-		"two without replicas":   {tell(watching(outlook.Watch{Blind: true}), 2, 3), 1, "[no-new-links]", "no replica", false},
+		"one without replicas":   {tell(blind, 3), 2, "", "no replica", false},
+		"two without replicas":   {tell(blind, 2, 3), 1, "[no-new-links]", "no replica", false},
 		"a long down-after":      {tell(watching(outlook.Watch{DownAfterMs: 3600000}), 3), 3, "", "is 3600000", false},
 	} {
 		e := newTrio(t)

@@ -1,5 +1,5 @@
-// Package rollcall finds out which sentinels could do their part of a failover, and whether those that a loss would leave
-// could decide one. It is pure.
+// Package rollcall finds out which sentinels could do their part of a failover, and whether those that a loss would
+// leave could decide one. It is pure.
 //
 // To answer PING is not enough. A sentinel counts for a part only if it has lately shown that it can do it:
 //

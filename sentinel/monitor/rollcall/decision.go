@@ -17,8 +17,8 @@ const (
 	NewSet            // In strict mode a lost replica has to leave the in-sync set. That takes votes, but no reports.
 )
 
-// Shortfall says that Left sentinels could do a part of a decision that takes Needed. The zero value means that there are
-// enough.
+// Shortfall says that Left sentinels could do a part of a decision that takes Needed. The zero value means that there
+// are enough.
 type Shortfall struct {
 	Left, Needed int
 	// votes is set if the part is voting.
