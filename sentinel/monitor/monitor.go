@@ -49,12 +49,9 @@ type Monitor struct {
 	// standingSeen is set once the first report of this sentinel's status in its group ([Standing]) has arrived. Until
 	// then this sentinel may have a group without knowing it.
 	standingSeen bool
-	tiltSince    time.Duration
-	// tiltEnd wakes the monitor when TILT is over.
-	tiltEnd *env.Timer
-	tilts   int
-	crashes failover.Crashes
-	pacer   rehearsal.Pacer
+	tilt         *tilt
+	crashes      failover.Crashes
+	pacer        rehearsal.Pacer
 }
 
 // New makes a monitor at time now. Its first actions come from the first Step, which should be a Tick.
@@ -69,7 +66,7 @@ func New(c Config, now time.Duration) *Monitor {
 	r.world = observe.NewWorld(e, r.upgrade)
 	m := &Monitor{world: r.world, registry: r, watches: map[string]*watch{}, caller: rollcall.NewCaller(r.world)}
 	m.census = &census{watches: m.watches, clusters: map[string]*cluster{}}
-	m.tiltEnd = e.NewTimer(m.endTilt)
+	m.tilt = newTilt(m.world, m.touchAll)
 	for _, s := range c.Primaries {
 		m.watch(s).registration.templated = c.Templated
 	}
@@ -79,15 +76,15 @@ func New(c Config, now time.Duration) *Monitor {
 // Step handles the event ev at time now, runs the timers that are due, and returns the actions for the shell to carry
 // out.
 func (m *Monitor) Step(ev Event, now time.Duration) []Action {
-	w := m.world
+	w, previous := m.world, m.world.Now
 	if w.Now = max(w.Now, now); m.deadline != 0 && w.Now-m.deadline > w.Timings.TiltTrigger {
-		m.tilts++
-		m.setTilt(true, "+tilt", "#tilt mode entered")
+		m.tilt.enter(w.Now - previous)
 	}
 	if m.deadline != 0 {
 		w.Late(w.Now - m.deadline)
 	}
 	m.take(ev)
+	m.tilt.review()
 	m.deadline = w.RunTimers()
 	return w.TakeActions()
 }
@@ -155,19 +152,6 @@ func (m *Monitor) inOrder() []*watch {
 func (m *Monitor) touchAll() {
 	for _, w := range m.watches {
 		w.fleet.Timer.Touch()
-	}
-}
-
-func (m *Monitor) setTilt(tilted bool, event, payload string) {
-	m.world.Tilted, m.tiltSince = tilted, m.world.Now
-	m.world.Do(Emit{Level: Warning, Name: event, Payload: payload})
-	m.tiltEnd.Touch()
-	m.touchAll()
-}
-
-func (m *Monitor) endTilt() {
-	if m.world.Tilted && m.tiltEnd.Due(m.tiltSince+m.world.Timings.TiltPeriod) {
-		m.setTilt(false, "-tilt", "#tilt mode exited")
 	}
 }
 

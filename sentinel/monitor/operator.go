@@ -39,7 +39,6 @@ func (m *Monitor) operate(ev Event) {
 		m.setGlobal(ev.Global)
 	case SetTimings:
 		answer.Req, m.world.Timings = ev.Req, ev.Timings
-		m.tiltEnd.Touch()
 		m.touchAll()
 		for _, l := range m.world.Links {
 			l.Review()

@@ -386,8 +386,7 @@ func (e *stage) command(d *datadriven.TestData) {
 		e.advance(span)
 	case "stall":
 		span, _ := time.ParseDuration(words[0])
-		e.now += span
-		e.step(Tick{})
+		e.stall(span)
 	case "live":
 		for _, a := range words {
 			e.live[a] = "PONG"

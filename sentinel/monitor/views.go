@@ -226,9 +226,9 @@ func (w *watch) control() Control {
 // Tilt returns whether this sentinel is in TILT mode, for how long it has been, and how often it has entered that mode.
 func (m *Monitor) Tilt() (tilted bool, since time.Duration, total int) {
 	if m.world.Tilted {
-		since = m.world.Now - m.tiltSince
+		since = m.world.Now - m.tilt.since
 	}
-	return m.world.Tilted, since, m.tilts
+	return m.world.Tilted, since, m.tilt.total
 }
 
 // SimulatedFailures are the flags of SIMULATE-FAILURE as INFO shows them.

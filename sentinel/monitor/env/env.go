@@ -27,8 +27,8 @@ type Env struct {
 	// Origin is the wall-clock time at which Now was 0; zero if it is not known.
 	Origin time.Time
 
-	// Tilted is set for a while after the process has stalled (TILT). It may then have missed replies that came in time,
-	// so it neither marks instances down nor corrects replicas.
+	// Tilted is set after the process has stalled (TILT), while what it knows may be out of date. It then reports no
+	// primary down, marks no instance down and corrects no replica.
 	Tilted bool
 
 	Standing Standing

@@ -62,7 +62,8 @@ type Link struct {
 	Addr     ledger.Addr
 	Troubles Troubles
 
-	// PingSince is when the instance began to owe a valid reply to PING; 0 if it owes none.
+	// PingSince is when the instance began to owe a valid reply to PING; 0 if it owes none. [World.Resume] moves it on
+	// by the length of a stall.
 	PingSince time.Duration
 	// LastPong is when the last reply to PING arrived, valid or not.
 	LastPong time.Duration
@@ -95,6 +96,11 @@ type Link struct {
 	// brokeAt is when the command connection broke, or a dial was reset by the peer. It is 0 once a later dial has ended
 	// in any other way.
 	brokeAt time.Duration
+	// failedDialAt is when the last failed dial of the command connection began.
+	failedDialAt time.Duration
+	// lastReplied is the number of the last command that was answered. Commands with numbers below staleBelow were sent
+	// before this process last stalled.
+	lastReplied, staleBelow uint64
 }
 
 // connection is the state of one of a link's two connections.
@@ -242,6 +248,7 @@ func (l *Link) dialFailed(began time.Duration, why string) {
 	default:
 		l.RefusedSince, l.RefusedAt = cmp.Or(l.RefusedSince, l.env.Now), began
 	}
+	l.failedDialAt = began
 	l.brokeAt = 0
 	// A reset counts like a broken connection, since a dying process may close its listener last.
 	if strings.HasSuffix(why, "connection reset by peer") {
@@ -253,6 +260,7 @@ func (l *Link) dialFailed(began time.Duration, why string) {
 func (l *Link) Replied(seq uint64, r Reply) {
 	if then := l.pending[seq]; then != nil {
 		delete(l.pending, seq)
+		l.lastReplied = seq
 		then(r)
 	}
 }
