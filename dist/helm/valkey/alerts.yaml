@@ -177,11 +177,11 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has no contact with a majority of its group"
       - alert: ValkeySentinelTilt
-        expr: redis_sentinel_tilt == 1
+        expr: redis_sentinel_tilt == 1 or increase(redis_sentinel_total_tilt[5m]) >= 3
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} keeps being stalled, and judges nothing"
+          summary: "{{ $labels.instance }} keeps being stalled, which delays failovers"
   - name: valkey-front-ports
     rules:
       - alert: ValkeyFrontLinkSilent

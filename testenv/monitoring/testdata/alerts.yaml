@@ -114,3 +114,15 @@ tests:
         exp_samples:
           - {labels: '{alertname="ValkeyFrontLinkSilent",instance="cut-off"}', value: 1}
           - {labels: '{alertname="ValkeyFrontLinkDropped",instance="forgotten"}', value: 1}
+  # In a group, TILT mode is usually over before the next scrape.
+  - interval: 15s
+    input_series:
+      - {series: 'redis_sentinel_total_tilt{job="v",instance="often"}', values: 0x24 1x3 2x3 3x7}
+      - {series: 'redis_sentinel_total_tilt{job="v",instance="once"}', values: 7x30 8x9}
+      - {series: 'redis_sentinel_tilt{job="v",instance="lasting"}', values: 0x30 1x9}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="ValkeySentinelTilt",instance="often"}', value: 1}
+          - {labels: '{alertname="ValkeySentinelTilt",instance="lasting"}', value: 1}
