@@ -121,10 +121,6 @@ func (c *checker) outages() {
 	if !f.Shape.Operated || f.Now%time.Second >= lookEvery {
 		return
 	}
-	// A sentinel in TILT mode marks no server down, and the quorum may need its report.
-	if f.anyNode((*node).tilted) {
-		c.tiltedAt = f.Now
-	}
 	limit := f.Shape.DownAfter + outageNoticed
 	for _, n := range f.Nodes {
 		if !n.Alive() || f.Now-c.promises.servedAt < time.Second {
@@ -136,8 +132,7 @@ func (c *checker) outages() {
 			n.alarmedAt = f.Now
 		}
 		if f.Now-n.alarmedAt > limit {
-			c.failUnless(outageTold, inTilt.when(f.Now-c.tiltedAt <= limit),
-				"nothing is served since %.3f, and %s answers CKQUORUM with OK: %s",
+			c.fail(outageTold, "nothing is served since %.3f, and %s answers CKQUORUM with OK: %s",
 				c.promises.servedAt.Seconds(), n.addr(), text)
 		}
 	}

@@ -60,7 +60,7 @@ func usesMax(m mix, e exemption, n int) int {
 
 func TestCeilingsFitTheLengthOfTheRun(t *testing.T) {
 	for n, want := range map[int]int{1: 1, 25: 4, 200: 9, 100_000: 1119} {
-		if got := usesMax(operatedMix, inTilt, n); got != want {
+		if got := usesMax(operatedMix, exemption("unlisted"), n); got != want {
 			t.Errorf("%d of %d seeds may need a rare exemption, want %d", got, n, want)
 		}
 	}

@@ -99,9 +99,9 @@ type checker struct {
 	// promises checks strict mode's guarantees to clients.
 	promises promises
 	service  service
-	// tiltedAt is when a sentinel was last in TILT mode, and crampedAt when a server last waited for disk space.
-	tiltedAt, crampedAt time.Duration
-	control             control
+	// crampedAt is when a server last waited for disk space.
+	crampedAt time.Duration
+	control   control
 
 	// able counts the times that a stock sentinel in the place of ours would have begun a failover.
 	able int

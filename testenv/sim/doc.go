@@ -214,8 +214,9 @@
 //
 // # Exemptions
 //
-// A check with a time limit requires nothing of a sentinel that is suspended, has a slow disk, or would be in TILT mode
-// if it were a stock one. best-candidate compares only servers that have not changed in the last 2.5 s, and not across
+// A check with a time limit requires nothing of a sentinel that is suspended, has a slow disk, or may be in TILT mode.
+// That mode must end once the sentinel has reached a majority of its group for 3 s, and otherwise after 30 s.
+// best-candidate compares only servers that have not changed in the last 2.5 s, and not across
 // a restart of the primary; in strict mode, only those whose last in-sync set record is at least a second old. A
 // sentinel that gets REMOVE before it has its group's state casts no vote, like a stock one that monitors nothing.
 //
@@ -272,8 +273,6 @@
 //	                  replication position. Nothing shows that they are newer. They must be set aside
 //	false-witness     nothing-lost: the value is forked, and a restored disk that lacked it has passed for a witness. The
 //	                  server that holds the value must set it aside
-//	in-tilt           outage-told: a sentinel has been in TILT mode, in which it reports no server down. CKQUORUM counts
-//	                  it all the same
 //	no-room           keeps-serving: a server refuses a full sync, because its disk has no room to set its data aside
 //	history-chosen    one-answer: a replica has kept writes that its primary lacks, and an operator uses FORCE
 //	copies-destroyed  nothing-lost: more than min-sync-replicas servers have lost the value with their files or memory,

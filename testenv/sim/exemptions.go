@@ -52,7 +52,6 @@ const (
 	regrouped      exemption = "regrouped"
 	placeLost      exemption = "place-lost"
 	falseWitness   exemption = "false-witness"
-	inTilt         exemption = "in-tilt"
 	noRoom         exemption = "no-room"
 
 	noReceipts      exemption = "no-receipts"
@@ -69,7 +68,7 @@ var exemptions = []exemption{
 	outcomeLost, firstPickDown, bootedApart, guestGroup, notAdmitted, newerElsewhere, besideStock, forgotten, rescued,
 	reusedAddress, splitAtBoot, splitByStock, untrustedVotes, replicaCycle, primaryUnknown, voidedByForce, notInSync,
 	forked, historyChosen, lossUnseen, allDestroyed, damageAccepted, memberReplaced, strictOff, regrouped, noSooner,
-	placeLost, falseWitness, noReceipts, pointLacking, lineBroken, pastLimit, receiptsExpired, twoCrashes, inTilt, noRoom,
+	placeLost, falseWitness, noReceipts, pointLacking, lineBroken, pastLimit, receiptsExpired, twoCrashes, noRoom,
 }
 
 // failUnless fails the run with a violation of r, unless e is an exemption that is not denied. In that case it records

@@ -82,7 +82,11 @@ type node struct {
 	ranAt time.Duration
 	// stoppedAt is when the process was last seen suspended.
 	stoppedAt time.Duration
-	// tiltEnds is when a stock sentinel in this one's place would leave TILT mode.
+	// stalledInGroup is set if the sentinel had a group when it was last suspended for tiltTrigger.
+	stalledInGroup bool
+	// apartAt is when, in TILT mode, it was last unfit or without a majority of its group.
+	apartAt time.Duration
+	// tiltEnds is when the sentinel must have left TILT mode.
 	tiltEnds time.Duration
 	// resetAt is when an operator last made it forget its servers and sentinels.
 	resetAt time.Duration

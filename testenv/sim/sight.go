@@ -18,10 +18,12 @@ type sight struct {
 	since time.Duration
 }
 
-// Valkey's TILT mode: a sentinel that was suspended for tiltTrigger takes no decisions for tiltPeriod.
+// TILT mode: a sentinel that was suspended for tiltTrigger takes no decisions for tiltPeriod. A member of a group
+// resumes once it has reached a majority for tiltInGroup, which allows for a redial and an election.
 const (
 	tiltTrigger = 2 * time.Second
 	tiltPeriod  = 30 * time.Second
+	tiltInGroup = 3 * time.Second
 )
 
 // reconnectMax is how long a sentinel may need to redial a server that is back, and to get its PONG.
@@ -52,14 +54,28 @@ func (c *checker) observe() {
 		if n.Stopped {
 			n.stoppedAt = now
 		}
-		switch {
-		case !n.Up:
-			n.ranAt, n.tiltEnds = now, 0
-		case !n.Stopped:
-			n.ranAt = now
-		case now-n.ranAt >= tiltTrigger-lookEvery:
-			n.tiltEnds = now + tiltPeriod + lookEvery
-		}
+		n.followTilt()
+	}
+}
+
+// followTilt keeps tiltEnds up to date.
+func (n *node) followTilt() {
+	f, now := n.fleet, n.World.Now
+	switch {
+	case !n.Up:
+		n.ranAt, n.tiltEnds = now, 0
+	case !n.Stopped:
+		n.ranAt = now
+	case now-n.ranAt >= tiltTrigger-lookEvery:
+		n.tiltEnds = now + tiltPeriod + lookEvery
+		n.stalledInGroup = n.Node.Status(now).Formed
+	}
+	switch {
+	case !n.tilted() || !n.stalledInGroup:
+	case !f.fit(n) || !f.hasMajority(n):
+		n.apartAt = now
+	case now-n.apartAt >= tiltInGroup:
+		n.tiltEnds = now
 	}
 }
 
@@ -93,7 +109,7 @@ func (n *node) steadySince(s *server) time.Duration {
 // runs reports whether a sentinel of either kind runs at this address.
 func (n *node) runs() bool { return n.Alive() || n.stock != nil && n.stock.Alive() }
 
-// tilted reports whether a stock sentinel in this one's place would be in TILT mode.
+// tilted reports whether the sentinel may still be in TILT mode.
 func (n *node) tilted() bool { return n.World.Now < n.tiltEnds }
 
 // fit reports whether a sentinel of either kind runs, with a disk of normal speed.
