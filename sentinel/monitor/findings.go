@@ -34,10 +34,7 @@ func (w *watch) findings() (records [][]Field) {
 	f, r := w.fleet, w.rehearsal
 	add := func(x finding) { records = append(records, x.record()) }
 	targets := r.Targets()
-	for s := range f.Servers {
-		if s.Hidden {
-			continue
-		}
+	for s := range f.Visible {
 		add(w.visitFinding(s))
 		if !present(s) || !s.Answers() {
 			// The primary seems to be lost already, which is when the operator most needs to know whether writes would resume.

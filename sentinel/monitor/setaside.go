@@ -13,9 +13,9 @@ import (
 // disk.
 func setAside(f *observe.Fleet) (list []warning.Warning) {
 	var kept, blocked []string
-	for s := range f.Servers {
+	for s := range f.Visible {
 		p := &s.Profile
-		if s.Hidden || p.KeptItems == 0 && p.KeptObstacle == "" {
+		if p.KeptItems == 0 && p.KeptObstacle == "" {
 			continue
 		}
 		name := f.Shown(s.Addr).String()

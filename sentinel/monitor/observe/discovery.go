@@ -69,11 +69,25 @@ func (f *Fleet) Listed() []*Server {
 	return list
 }
 
+// Visible yields the servers that are neither hidden nor superseded, the primary first. Checks complain of these only,
+// since an operator can neither list nor remove the others.
+func (f *Fleet) Visible(yield func(*Server) bool) {
+	gone := f.superseded()
+	for s := range f.Servers {
+		if !s.Hidden && !slices.Contains(gone, s) && !yield(s) {
+			return
+		}
+	}
+}
+
 // superseded returns the dead replicas that newer ones seem to have replaced, which Listed leaves out. A replica in a
 // container gets another address at each restart, and would leave a dead one behind each time. So each replica that
 // appears supersedes one that had fallen silent before, and that the primary does not list. A superseded replica is
 // still watched, and is shown again when it answers.
 func (f *Fleet) superseded() (out []*Server) {
+	if !slices.ContainsFunc(f.Replicas, (*Server).Down) {
+		return nil
+	}
 	var dead []*Server
 	var arrivals []time.Duration
 	for _, s := range f.Replicas {
