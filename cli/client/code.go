@@ -15,6 +15,7 @@ const (
 	OlderMembers      Code = "older-members"
 	PromotionDenied   Code = "promotion-denied"
 	PromotionRenamed  Code = "promotion-renamed"
+	SyncNoSpare       Code = "sync-no-spare"
 	SyncOlderSentinel Code = "sync-older-sentinel"
 	SyncWaits         Code = "sync-waits"
 	UnfitTarget       Code = "unfit-target"

@@ -86,10 +86,25 @@ func (a *automation) checkWhole() error {
 	case f.record["paused-by"] != "":
 		return f.errPaused()
 	}
-	if err := f.checkMachines(); err != nil {
+	switch err := f.checkMachines(); {
+	case err != nil && f.isTooSmall():
+		return a.errTooSmall(f)
+	case err != nil:
 		return err
 	}
 	return each(a.sentinels, a.checkKnowsAll)
+}
+
+// errTooSmall returns the error for a working fleet that needs every one of its servers. Waiting cannot help if
+// --servers lists just those. Otherwise another may be starting, of which the sentinels know nothing yet.
+func (a *automation) errTooSmall(f *fleet) error {
+	size := len(f.servers())
+	err := fmt.Errorf("%s is up with %s, but has none to spare: %s", f.name, counted(size, "server"),
+		f.record["failover-obstacle"])
+	if len(a.declared) == size && each(a.sentinels, a.checkKnowsAll) == nil {
+		return finalError{err}
+	}
+	return err
 }
 
 // checkKnowsAll fails unless sentinel s reaches every server and sentinel listed on the command line.

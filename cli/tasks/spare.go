@@ -49,6 +49,13 @@ func (f *fleet) checkMachines() error {
 	return nil
 }
 
+// isTooSmall reports whether a successor of the primary would lack replicas, however well all servers work.
+func (f *fleet) isTooSmall() bool {
+	why := f.record["failover-obstacle"]
+	needed := max(1, f.primary.info.Int("min_sync_replicas"))
+	return (client.SyncNoSpare.In(why) || client.FewReplicas.In(why)) && int64(len(f.replicas)) == needed
+}
+
 // checkSetIsWhole fails while a replica that is eligible for strict mode's in-sync set has not joined it yet.
 func (f *fleet) checkSetIsWhole() error {
 	fit := 0

@@ -55,6 +55,18 @@ func TestAutomationHandsOverWithASentinelDown(t *testing.T) {
 	op.lostNothing(w)
 }
 
+func TestAutomationDoesNotWaitForASpareThatIsNotListed(t *testing.T) {
+	t.Parallel()
+	op := newOperator(t, ha.Options{Size: 2, Strict: true}, nil)
+	const verdict = ha.Name + " is up with 2 servers, but has none to spare"
+	// A task that has waited until its timeout puts "after <time>: " before the cause.
+	op.fails("wait-healthy: "+verdict, "wait-healthy", "--servers", addressList(op.Servers...), "--timeout", "60")
+	op.fails("wait-healthy: after", "wait-healthy", "--timeout", "1")
+	for _, n := range op.Servers {
+		op.succeeds("check-ready", n.Addr)
+	}
+}
+
 func TestAutomationForgetsOnlyRetiredServers(t *testing.T) {
 	t.Parallel()
 	op := newOperator(t, ha.Options{}, nil)
