@@ -221,9 +221,9 @@ func acceptsPing(line string) bool {
 }
 
 // refusal returns a log line if line is an error reply to an optional REPLCONF, and otherwise "". An old primary may
-// not know the option, which does no harm.
+// not know the option, which does no harm. A missing login does, and is reported once, for PSYNC.
 func refusal(q question, line string) string {
-	if !strings.HasPrefix(line, "-") {
+	if !strings.HasPrefix(line, "-") || strings.HasPrefix(line, "-NOAUTH") {
 		return ""
 	}
 	what := map[question]string{
@@ -342,6 +342,9 @@ func (h *Handshake) verdict(line string) (Step, error) {
 	}
 	if h.who.Failover { // Do not fall back to SYNC: a target that refuses to take over must not become our primary.
 		return Step{Answer: Answer{Verdict: Later}, Note: "The target of the failover refuses: " + line}, nil
+	}
+	if strings.HasPrefix(line, "-NOAUTH") {
+		return Step{}, fmt.Errorf("the primary requires a password, so set primaryauth on this server: %s", line)
 	}
 	return Step{
 		Send:   []byte("SYNC\r\n"),

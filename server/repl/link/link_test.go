@@ -380,3 +380,16 @@ func TestAnnouncedLength(t *testing.T) {
 		}
 	}
 }
+
+func TestMissingLoginIsNamedAsTheCause(t *testing.T) {
+	h := link.NewHandshake(link.Introduction{Port: 6379})
+	for {
+		step, err := h.Line("-NOAUTH no login")
+		switch {
+		case err != nil && strings.Contains(err.Error(), "set primaryauth"):
+			return
+		case err != nil || step.Note != "" || step.Answer.Verdict != link.Undecided:
+			t.Fatalf("another cause is given: %+v, %v", step, err)
+		}
+	}
+}
