@@ -220,7 +220,7 @@ func (d *diagnosis) run() {
 	if w := d.outsiders.Rival(); w.Found() {
 		list = append(list, w.About(f.Primary.Label()+" would be failed over some seconds late:"))
 	}
-	for s := range f.Servers {
+	for s := range f.Visible {
 		if w := s.Troubles.First(); w.Found() {
 			list = append(list, w.About(s.Label()))
 		}
