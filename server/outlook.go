@@ -30,6 +30,7 @@ func (f *forecaster) Outlook() outlook.Outlook {
 		Rehearses: true, ShowsLife: true, Changes: c.Changes() + f.s.certificates.Loads(), Refusal: f.refusal(),
 		Missed:   f.s.engine.History.Incomplete() && c.ReplicaPriority > 0,
 		Restored: f.s.uploads.BeganHistory(),
+		Relapses: f.s.replica.Relapses(), Unlogged: f.s.replica.Unlogged(),
 	}
 	if c.MinReplicasMaxLag > 0 {
 		o.MinReplicas = c.MinReplicasToWrite

@@ -45,6 +45,10 @@ type Outlook struct {
 	Missed bool
 	// Restored says that the server's current replication history began with a restore, and so continues no earlier one.
 	Restored bool
+	// Relapses says that a replica loses the stream soon after each of its full syncs.
+	Relapses bool
+	// Unlogged says that a replica acknowledges no write in strict mode, because it has yet to write its AOF.
+	Unlogged bool
 
 	Settings Settings
 	// Reach says which servers the reporter can open new connections to. Only sentinels report it.
@@ -86,6 +90,12 @@ func (o Outlook) String() string {
 	if o.Restored {
 		text += ",restored=true"
 	}
+	if o.Relapses {
+		text += ",relapses=true"
+	}
+	if o.Unlogged {
+		text += ",unlogged=true"
+	}
 	if o.FsyncLowerMs != 0 || o.FsyncUpperMs != 0 {
 		text += fmt.Sprintf(",fsync_lower_ms=%d,fsync_upper_ms=%d", o.FsyncLowerMs, o.FsyncUpperMs)
 	}
@@ -122,6 +132,10 @@ func Parse(text string) (o Outlook) {
 			o.Missed = on
 		case "restored":
 			o.Restored = on
+		case "relapses":
+			o.Relapses = on
+		case "unlogged":
+			o.Unlogged = on
 		case "fsync_lower_ms":
 			o.FsyncLowerMs = n
 		case "fsync_upper_ms":

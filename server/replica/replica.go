@@ -263,6 +263,15 @@ func (r *Replica) Traffic() (input uint64, discarded int64) {
 	return uint64(r.input.Load()), r.discarded
 }
 
+// Relapses reports whether the server needs one full sync after another; see [core.Replica.Relapses].
+func (r *Replica) Relapses() bool { return r.primary != nil && r.primary.core.Relapses(r.now()) }
+
+// Unlogged reports whether the server follows a stream of which strict mode lets it acknowledge nothing, because its
+// AOF is still waiting for its first base file.
+func (r *Replica) Unlogged() bool {
+	return r.primary != nil && r.primary.client != nil && r.Storage.KeepsAll() && r.Storage.Durable() < 0
+}
+
 // Link returns the status of the link to the primary, for INFO and ROLE. It returns nil on a primary.
 func (r *Replica) Link() *engine.PrimaryLink {
 	f := r.primary

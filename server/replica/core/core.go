@@ -67,6 +67,10 @@ type Replica struct {
 	// brief counts the consecutive streams that ended within retryRefused of their connection attempt. In strict mode,
 	// failed handshakes count too.
 	brief int
+	// copies counts the snapshots that were loaded since a stream last ran for steadyAfter.
+	copies int
+	// streamAt is when the latest stream began.
+	streamAt time.Duration
 
 	// own, now and out are the inputs and the output of the current Step.
 	own Own
@@ -123,7 +127,9 @@ func (r *Replica) Step(ev Event, own Own, now time.Duration) []Action {
 	case Copied:
 		r.legacy = r.legacy || r.copy.ID == ""
 		r.resumes = !r.legacy
+		r.copies++
 	case Streams:
+		r.streamAt = now
 		r.guard = lossGuard{followed: true}
 	case CaughtUp:
 		r.state = Connected
@@ -190,6 +196,9 @@ const urgentTries = 5
 
 // lost handles the end of a connection, and schedules the next attempt.
 func (r *Replica) lost(ev Lost) {
+	if r.isSteady(r.now) {
+		r.copies = 0
+	}
 	wait := retryRefused
 	switch {
 	case r.state == Sync, ev.Corrupt: // Either case costs the primary another full sync.
