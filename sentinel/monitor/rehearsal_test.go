@@ -81,7 +81,7 @@ func TestVerdictFollowsTheRehearsal(t *testing.T) {
 		"stock targets":           {minReplicas: 1, answers: between(outlook.Unchecked)},
 		"one direction":           {1, script{link(serverC, serverB): dropped}, nil, warning.RehearsalFailed},
 		"the primary's login":     {1, script{link(serverA, serverB): wrongPassword}, nil, warning.StaleLogin},
-		"the preferred is cut":    {1, preferredIsCut, warning.NoNewLinks, warning.RehearsalFailed},
+		"the preferred is cut":    {1, preferredIsCut, nil, warning.RehearsalFailed},
 		"one renames":             {0, renames, nil, warning.RehearsalFailed},
 		"so it could not follow":  {1, renames, warning.NoNewLinks, warning.RehearsalFailed},
 		"all rename":              {0, both("refuse %s CONFIG", renamed), warning.PromotionRenamed, warning.RehearsalFailed},
@@ -104,17 +104,45 @@ func TestVerdictFollowsTheRehearsal(t *testing.T) {
 
 func TestTheReplicaThatWouldServeIsPromoted(t *testing.T) {
 	ahead := script{link(serverC, serverB): dropped, serverB: "\r\nslave_repl_offset:9"}
+	outdated := maps.Clone(ahead)
+	outdated[serverC] = unlinked
 	for name, c := range map[string]struct {
 		answers script
 		want    string
 	}{
 		"without a gap, the lowest run id": {nil, serverB},
 		"among equals":                     {script{link(serverC, serverB): dropped}, serverC},
-		"more data comes first":            {ahead, serverB},
+		"in spite of a higher offset":      {ahead, serverC},
+		"but not with old data":            {outdated, serverB},
 	} {
 		e := rehearsing(t, 1, c.answers)
 		if got := e.mon.watches["m"].chooser.Choose(0, false).Best.Addr.String(); got != c.want {
 			t.Errorf("%s: %s", name, got)
+		}
+	}
+}
+
+func TestAFailedRehearsalIsWeighedAgainstData(t *testing.T) {
+	const fullDisk = "\r\nslave_priority:1\r\nfailover_outlook:refusal=MISCONF"
+	for name, c := range map[string]struct{ primary, other, want string }{
+		"as much data":            {"", unlinked, serverC},
+		"slightly behind":         {"", reconnecting + withinBacklog, serverC},
+		"far behind":              {"", reconnecting + beforeBacklog, serverB},
+		"cut off earlier":         {"", unlinked + withinBacklog, serverB},
+		"a silent link":           {"", "\r\nmaster_last_io_seconds_ago:20" + withinBacklog, serverB},
+		"a silent link that ends": {acknowledged("offset=499,lag=50"), reconnecting + withinBacklog, serverB},
+		"no replication id":       {"", reconnecting + "\r\nmaster_replid:h9", serverB},
+	} {
+		e := replicating(t, 0, script{serverA: c.primary, serverB: fullDisk})
+		e.step(SetPrimary{Name: "m", Options: []Option{{Name: "down-after-milliseconds", Value: "3000"}}})
+		e.infos[serverB] += reconnecting
+		e.infos[serverC] += c.other
+		e.quiet = nil
+		delete(e.live, serverA)
+		e.step(LinkDown{Link: e.link(serverA), Conn: Commands, Reason: "reset"})
+		e.advance(4 * time.Second)
+		if out := strings.Join(e.out, "\n"); !strings.Contains(out, "+selected-slave slave "+c.want) {
+			t.Errorf("%s:\n%s", name, out)
 		}
 	}
 }

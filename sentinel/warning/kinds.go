@@ -203,6 +203,8 @@ var (
 		"<connections and errors>", runCheck)
 	WouldRefuseWrites = declare(blocks, "would-refuse-writes", "once promoted, <replica> would refuse writes with <error>",
 		"repair its disk for MISCONF, and raise its maxmemory for OOM")
+	OutOfSync = declare(warns, "out-of-sync", "a replica answers, but is not in sync: <replicas and causes>",
+		"unless a long full sync is under way, its log and the primary's have the error")
 	NeededReplica = declare(warns, "needed-replica", "the primary would refuse writes: <directive> is <n>, and <m> "+
 		"replicas would count", "start another replica on another machine, or lower the directive")
 	MachineRisk = declare(warns, "machine-risk", "writes would not resume: <n> sentinels would be left, and it takes <m>",
@@ -218,6 +220,7 @@ func Risks() []*Kind {
 	return []*Kind{
 		CertificateExpires, CertificateExpired, CannotLoad, OtherSettings, StaleLogin, ZoneRisk, FewReplicas,
 		RehearsalFailed, WouldRefuseWrites, NeededReplica, MachineRisk, SentinelUnfit, SentinelLate, SentinelsApart,
+		OutOfSync,
 	}
 }
 
@@ -306,6 +309,7 @@ func Kinds() []*Kind {
 		SetAside, CannotSetAside,
 		CertificateExpires, CertificateExpired, CannotLoad, OtherSettings, StaleLogin, ZoneRisk, NoNewLinks,
 		FewReplicas, PromotionRenamed, PromotionDenied, RehearsalFailed, WouldRefuseWrites, NeededReplica, MachineRisk,
+		OutOfSync,
 		StockFirst, GroupFirst, Overtaken,
 		PassedOver, Uncounted, SharedAddress, SharedID, SentinelByName, HelloIgnored, OtherFleet, OtherHistory,
 		OtherUsers, UnknownAddress, NewerEpoch, Reinstated, ReplicaByName, ReplicaIgnored, TooMany,

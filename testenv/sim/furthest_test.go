@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"strings"
 	"testing"
 	"time"
 )
@@ -50,6 +51,37 @@ func TestStrictFailoverNeedsNoFullSync(t *testing.T) {
 			}
 		}
 	}
+}
+
+// TestReplicaThatRefusesIsNotPreferred has the replica with the best priority refuse MULTI. The other is promoted,
+// although it needs that one as a follower.
+func TestReplicaThatRefusesIsNotPreferred(t *testing.T) {
+	f, a, b, c := trio(t)
+	b.priority, c.priority = 10, 100
+	b.refusedWord = "MULTI"
+	b.refusal, b.refusedTill = "-NOPERM this user has no permissions", f.Now+time.Hour
+	f.Run(130 * time.Second)
+	a.kill()
+	f.moved(t, a.addr())
+	tried := strings.Contains(f.Story(), "+selected-slave slave "+b.addr())
+	f.must(t, f.primary() == c && !tried, "the replica that refuses is preferred")
+}
+
+// TestNoHandOverToAReplicaThatRefuses has the replica with the best priority fail its rehearsal after it was passed
+// over for its offset.
+func TestNoHandOverToAReplicaThatRefuses(t *testing.T) {
+	f, a, b, c := trio(t)
+	b.priority, c.priority = 10, 100
+	f.Run(15 * time.Second)
+	f.sever(a.addr(), b.addr(), false, time.Hour)
+	f.Run(400 * time.Millisecond)
+	a.kill()
+	f.moved(t, a.addr())
+	f.must(t, f.Until(time.Second, func() bool { return b.primary == c.addr() }), "the furthest replica is not followed")
+	b.refusedWord = "MULTI"
+	b.refusal, b.refusedTill = "-NOPERM this user has no permissions", f.Now+time.Hour
+	f.Run(20 * time.Second)
+	f.must(t, f.primary() == c, "the primary has handed over")
 }
 
 // TestMendedRefusalIsForgotten has a replica refuse an order for lack of a permission, which it then gets. Once it has

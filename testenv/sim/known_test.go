@@ -43,8 +43,6 @@ var knownFailures = map[failure]string{
 		"joint configuration has no majority until one of them returns",
 	{plainMix, 6188, oldAnswers}: "a reinstalled sentinel knows only a former primary's address, which another " +
 		"fleet's replica has taken; CKQUORUM says no-group until the others have corrected that server",
-	{operatedMix, 5311, bestCandidate}: "a replica that has failed its rehearsal by refusing MULTI is preferred to " +
-		"those that would need it as a follower",
 	{keptMix, 734512911, oneAnswer}: "all machines but one begin anew, and fail over to a server outside the " +
 		"survivor's in-sync set; its data may be another fleet's, so CKQUORUM asks for a choice with sync-diverged",
 }

@@ -389,7 +389,8 @@ func (s *server) info() string {
 	if s.primary == "" {
 		line("role:master")
 		for i, r := range s.replicas {
-			line("slave%d:ip=%s,port=%d,state=%s,offset=%d,lag=0", i, r.host, r.port, r.follower.State, r.offset())
+			lag := s.clocks().Instant().SecondsSince(r.follower.AckMs)
+			line("slave%d:ip=%s,port=%d,state=%s,offset=%d,lag=%d", i, r.host, r.port, r.follower.State, r.offset(), lag)
 		}
 		line("connected_slaves:%d", len(s.replicas))
 	} else {

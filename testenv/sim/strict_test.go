@@ -89,6 +89,21 @@ func TestMemberThatLeadsIsThePrimary(t *testing.T) {
 	}
 }
 
+// TestReplicaIsNoSpareUntilItsSyncEnds checks that CKQUORUM names a replica that answers but has no copy of the data.
+func TestReplicaIsNoSpareUntilItsSyncEnds(t *testing.T) {
+	f, a, _, c := trio(t)
+	c.kill()
+	f.sever(a.addr(), c.addr(), false, 30*time.Second)
+	c.start(withNone)
+	f.Run(10 * time.Second)
+	text, ok := f.Nodes[0].checkQuorum()
+	named := strings.Contains(text, c.addr()+" has not completed") && strings.Contains(text, "[sync-no-spare]")
+	f.must(t, ok && named, "without a copy, CKQUORUM says: "+text)
+	f.Run(30 * time.Second)
+	text, ok = f.Nodes[0].checkQuorum()
+	f.must(t, ok && !strings.Contains(text, "[sync-no-spare]"), "after the sync, CKQUORUM says: "+text)
+}
+
 // logSets appends to a strict fleet's log what each server and the Raft leader say about the in-sync set.
 func (f *Fleet) logSets() {
 	if f.Shape.MinSync == 0 {

@@ -1,6 +1,7 @@
 // Package candidate chooses the replica to promote, from the classes of package classify. It is pure.
 //
-// Start reading at Chooser.Choose: exclude decides which replicas may be promoted, and compare ranks them.
+// Start reading at Chooser.Choose: exclude decides which replicas may be promoted, compare ranks them, and pick weighs
+// that rank against their rehearsals.
 package candidate
 
 import (
@@ -91,6 +92,8 @@ type Choice struct {
 	// admitted is the reason for exclusion shared by the replicas among which Best was chosen. It is the constant
 	// eligible, unless Best had to be taken from excluded replicas as a last resort.
 	admitted string
+	// strict is set if the candidates are the members of an in-sync set.
+	strict bool
 }
 
 // New makes a chooser.
@@ -101,7 +104,20 @@ func New(f *observe.Fleet, v *classify.Survey, o *insync.Owner) *Chooser {
 // Choose ranks the replicas, and returns the best that may be promoted. Only INFO that was sent at or after since
 // counts; pass 0 to learn whether there is a candidate at all, without waiting for fresh INFO. force drops the need to
 // prove that a replica has the primary's data.
-func (c *Chooser) Choose(since time.Duration, force bool) (choice Choice) {
+func (c *Chooser) Choose(since time.Duration, force bool) Choice { return c.choose(since, force, 0) }
+
+// Foresee returns the choice that would be made if the primary fell silent now. That takes down-after, by when a link
+// that is down already may have been down for too long.
+func (c *Chooser) Foresee() Choice {
+	f := c.fleet
+	if f.Primary.Down() {
+		return c.Choose(0, false)
+	}
+	return c.choose(0, false, f.Config.Timers().Silence())
+}
+
+// choose is Choose for a failover that begins after delay.
+func (c *Chooser) choose(since time.Duration, force bool, delay time.Duration) (choice Choice) {
 	replicas := c.survey.Replicas
 	furthest := c.fleet.Primary.ReplOffset
 	syncedAbsent := false
@@ -118,18 +134,22 @@ func (c *Chooser) Choose(since time.Duration, force bool) (choice Choice) {
 			// linked to another fleet.
 			continue
 		}
-		why := cmp.Or(c.unavailable(s, since), c.exclude(s, furthest, force))
+		why := cmp.Or(c.unavailable(s, since), c.exclude(s, furthest, force, delay))
 		expected := entry{s, why}.expected()
 		absent := expected || why == disconnected || why == down || why == silent
 		choice.Waiting, syncedAbsent = choice.Waiting || expected, syncedAbsent || absent && s.Remembered
 		c.ballot = append(c.ballot, entry{s, why})
 	}
-	choice.ballot, choice.Best = c.ballot, c.best(eligible)
+	choice.ballot = c.ballot
+	choice.strict = c.owner.Promised()
+	choice.Best = choice.pick()
 	if choice.Best == nil && (force || c.survey.RebornEmpty()) {
-		choice.admitted, choice.Best = incomplete, c.best(incomplete)
+		choice.admitted = incomplete
+		choice.Best = choice.pick()
 	}
 	if choice.Best == nil && (force || c.nothingIsLeft()) {
-		choice.admitted, choice.Best = emptied, c.best(emptied)
+		choice.admitted = emptied
+		choice.Best = choice.pick()
 	}
 	if best := choice.Best; best != nil && syncedAbsent && (best.Blank || rank(best) >= ledger.HistoryLost) {
 		choice.Unsure, choice.Waiting = true, true
@@ -173,7 +193,7 @@ func (c Choice) Only(target ledger.Addr) Choice {
 // and one that is ahead of the new primary would need a full sync before it could acknowledge anything.
 func (c Choice) Furthest() Choice {
 	for _, e := range c.ballot {
-		if c.Best == nil || e.excluded != c.admitted {
+		if c.Best == nil || e.excluded != c.admitted || e.Avoided > c.Best.Avoided {
 			continue
 		}
 		if cmp.Or(compareData(e.Server, c.Best), cmp.Compare(c.Best.End(), e.End()), compare(e.Server, c.Best)) < 0 {
@@ -207,16 +227,12 @@ func (c Choice) Fittest() Choice {
 
 // Without excludes the candidates for which matches is true, and chooses again. SENTINEL HISTORY shows reason for them.
 func (c Choice) Without(reason string, matches func(*observe.Server) bool) Choice {
-	c.Best = nil
 	for n, e := range c.ballot {
-		switch {
-		case e.excluded != c.admitted:
-		case matches(e.Server.Server):
+		if e.excluded == c.admitted && matches(e.Server.Server) {
 			c.ballot[n].excluded = reason
-		case c.Best == nil || compare(e.Server, c.Best) < 0:
-			c.Best = e.Server
 		}
 	}
+	c.Best = c.pick()
 	return c
 }
 
@@ -230,7 +246,8 @@ func (c Choice) All(matches func(*observe.Server) bool) bool {
 // best by the time the primary dies.
 func (c Choice) Equals() (list []*observe.Server) {
 	for _, e := range c.ballot {
-		if c.Best != nil && e.excluded == c.admitted && compareData(e.Server, c.Best) == 0 && e.Priority == c.Best.Priority {
+		isAsFit := c.Best != nil && e.excluded == c.admitted && e.Avoided == c.Best.Avoided
+		if isAsFit && compareData(e.Server, c.Best) == 0 && e.Priority == c.Best.Priority {
 			list = append(list, e.Server.Server)
 		}
 	}
@@ -269,8 +286,8 @@ func (c *Chooser) unavailable(s *classify.Server, since time.Duration) string {
 }
 
 // exclude returns why the available replica s must not be promoted, or eligible. furthest is the highest known
-// replication offset.
-func (c *Chooser) exclude(s *classify.Server, furthest uint64, force bool) string {
+// replication offset, and delay is the time until the failover.
+func (c *Chooser) exclude(s *classify.Server, furthest uint64, force bool, delay time.Duration) string {
 	if c.owner.Promised() {
 		return c.owner.Exclusion(s.Server) // In strict mode only membership of the in-sync set counts.
 	}
@@ -287,7 +304,7 @@ func (c *Chooser) exclude(s *classify.Server, furthest uint64, force bool) strin
 	switch {
 	case s.Role == observe.RolePrimary && !tookOver:
 		return "no replica"
-	case !force && !s.KeepsData && s.LinkDown > outage+10*f.Config.DownAfter:
+	case !force && !s.KeepsData && delay+s.LinkDown > outage+10*f.Config.DownAfter:
 		return "its link was down for too long"
 	case s.MissedRestore && !force && (s.NeverLinked || c.restoreHasSpread()):
 		return "it missed a restore"
@@ -313,26 +330,10 @@ func (c *Chooser) restoreHasSpread() bool {
 	return c.fleet.Agreed != nil && len(c.fleet.Agreed.Synced) > 0
 }
 
-// best returns the highest-ranked replica among those whose reason for exclusion is excluded (which may be the constant
-// eligible), or nil.
-func (c *Chooser) best(excluded string) (best *classify.Server) {
-	for _, e := range c.ballot {
-		if e.excluded == excluded && (best == nil || compare(e.Server, best) < 0) {
-			best = e.Server
-		}
-	}
-	return best
-}
-
 // compare orders candidates, the best first. Stock Sentinel's order (priority, offset, run id) applies only among those
 // with the same proof of their data.
 func compare(a, b *classify.Server) int {
-	byKeys, byAddress := 0, 0
-	if rank(a) >= ledger.HistoryLost {
-		// Without a known replication id, offsets say little, so the number of keys ranks first. A server that the ledger
-		// does not remember as synced comes last, as it may have missed a failover.
-		byKeys = cmp.Or(last(!a.Remembered, !b.Remembered), cmp.Compare(b.Keys, a.Keys))
-	}
+	byAddress := 0
 	if a.NeverLinked && b.NeverLinked {
 		// After a power cut every server has a new random run id, so break the tie by address instead.
 		byAddress = a.Addr.Compare(b.Addr)
@@ -340,8 +341,17 @@ func compare(a, b *classify.Server) int {
 	return cmp.Or(
 		compareData(a, b),
 		cmp.Compare(a.Priority, b.Priority),
-		byKeys, cmp.Compare(b.End(), a.End()), cmp.Compare(a.Avoided, b.Avoided), byAddress,
+		compareKeys(a, b), cmp.Compare(b.End(), a.End()), byAddress,
 		last(a.RunID == "", b.RunID == ""), strings.Compare(strings.ToLower(a.RunID), strings.ToLower(b.RunID)))
+}
+
+// compareKeys orders candidates without a known replication id, whose offsets say little, by their number of keys. A
+// server that the ledger does not remember as synced comes last, as it may have missed a failover.
+func compareKeys(a, b *classify.Server) int {
+	if rank(a) < ledger.HistoryLost {
+		return 0
+	}
+	return cmp.Or(last(!a.Remembered, !b.Remembered), cmp.Compare(b.Keys, a.Keys))
 }
 
 // compareData is the first part of compare: the criteria that outweigh both priority and offset.
@@ -350,7 +360,6 @@ func compareData(a, b *classify.Server) int {
 		last(a.Role == observe.RoleReplica, b.Role == observe.RoleReplica), // A server that is already a primary comes first.
 		last(a.Blank, b.Blank),
 		last(a.Refuses(), b.Refuses()),
-		last(a.Avoided == observe.AvoidedAlways, b.Avoided == observe.AvoidedAlways),
 		cmp.Compare(rank(a), rank(b)))
 }
 
@@ -395,7 +404,11 @@ func (c Choice) Evidence() (list []ledger.Seen) {
 	for _, e := range c.ballot {
 		if c.Best != nil && e.excluded == c.admitted {
 			e.excluded = outranked(e.Server, c.Best)
-			if e.excluded == eligible && compare(e.Server, c.Best) < 0 {
+			switch {
+			case e.excluded != eligible || compare(e.Server, c.Best) >= 0:
+			case e.Avoided > c.Best.Avoided:
+				e.excluded = FailedRehearsal
+			default:
 				e.excluded = "it is behind" // compare prefers this replica, so it lost in Choice.Furthest, by its offset.
 			}
 		}
@@ -425,9 +438,9 @@ func outranked(s, best *classify.Server) string {
 	return eligible
 }
 
-// Obstacle is why no replica would be promoted now.
+// Obstacle is why no replica would be promoted if the primary failed now.
 func (c *Chooser) Obstacle() (w warning.Warning) {
-	f, best := c.fleet, c.Choose(0, false).Best
+	f, best := c.fleet, c.Foresee().Best
 	switch {
 	case best != nil && best.Refuses() && best.RefusedPromotion:
 		return warning.PromotionRefused.With(best.Troubles[observe.Ordering].About(f.Shown(best.Addr).String()).String())

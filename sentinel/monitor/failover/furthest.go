@@ -6,6 +6,7 @@ import (
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor/candidate"
 	"valkey/sentinel/monitor/observe"
+	"valkey/sentinel/monitor/rehearsal"
 	"valkey/sentinel/warning"
 )
 
@@ -78,6 +79,10 @@ func (d *Driver) handOver() {
 	best := j.Chooser.Choose(0, false).Best
 	preferred := best != nil && best.Role == observe.RoleReplica && best.Priority < f.Primary.Priority
 	if !preferred || !best.Follows || !best.LinkUp {
+		return
+	}
+	// The old primary follows after a hand-over, so a lack of replicas without it is no objection.
+	if best.Avoided.IsFaulty() || d.Rehearsal.Obstacle(best.Server, rehearsal.NoLoss).Found() {
 		return
 	}
 	f.Warn(warning.PriorityRestored.With(f.Shown(best.Addr).String()).About(f.Primary.Label()))

@@ -25,9 +25,6 @@ const (
 	rehearsalMax = 3500 * time.Millisecond
 )
 
-// failedRehearsal is the exclusion that HISTORY shows for a replica that a Plan passes over.
-const failedRehearsal = "it failed the rehearsal"
-
 // Plan is the choice of a candidate for a planned failover, narrowed by the results of the last rehearsal. It keeps
 // writers from being paused for a switchover that cannot succeed.
 type Plan struct {
@@ -48,7 +45,7 @@ func NewPlan(r *rehearsal.Rehearsal, c candidate.Choice) Plan {
 	obstacle := func(s *observe.Server) warning.Warning { return r.Obstacle(s, rehearsal.NoLoss) }
 	if !obstacle(primary).Found() {
 		first := obstacle(c.Best.Server)
-		c = c.Without(failedRehearsal, func(s *observe.Server) bool { return obstacle(s).Found() })
+		c = c.Without(candidate.FailedRehearsal, func(s *observe.Server) bool { return obstacle(s).Found() })
 		if c.Best == nil {
 			return Plan{Refusal: first}
 		}
@@ -61,7 +58,7 @@ func NewPlan(r *rehearsal.Rehearsal, c candidate.Choice) Plan {
 	if c.All(unreachable) {
 		return Plan{Choice: c, NoSwitchover: gap(c.Best.Server)}
 	}
-	return Plan{Choice: c.Without(failedRehearsal, unreachable)}
+	return Plan{Choice: c.Without(candidate.FailedRehearsal, unreachable)}
 }
 
 // plan uses a dry run (rehearsal) of the planned failover fo to choose its candidates, and reports whether it can

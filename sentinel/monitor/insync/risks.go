@@ -18,11 +18,17 @@ func (o *Owner) MembersNeeded(leader *observe.Server) int {
 	return max(s.Report.Min, o.Primary.Report.Min)
 }
 
-// CouldBeMember reports whether server could be in an in-sync set, whichever server is the primary. The current primary
-// counts too, since it could follow a successor.
-func (o *Owner) CouldBeMember(server *observe.Server) bool {
+// Admits reports whether an in-sync set would take server once that is in sync, whichever server is the primary. It
+// would take the current primary too, which could follow a successor.
+func (o *Owner) Admits(server *observe.Server) bool {
 	s := o.of(server)
 	return s != nil && (s == o.Primary && s.fit() || slices.Contains(o.spares(), s))
+}
+
+// IsSound reports whether server is an in-sync replica that has no reason to leave the in-sync set.
+func (o *Owner) IsSound(server *observe.Server) bool {
+	s := o.of(server)
+	return s != nil && slices.Contains(o.sound(), s.Report.Run)
 }
 
 // spares returns the servers other than the primary that could be in an in-sync set: they answer, are eligible, and

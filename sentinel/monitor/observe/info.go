@@ -57,6 +57,8 @@ type Info struct {
 type Status struct {
 	// LinkDown is how long a replica's link to its primary has been down; 0 if it is up.
 	LinkDown time.Duration
+	// linkIdle is how long a link that is up has carried nothing.
+	linkIdle time.Duration
 	// NeverLinked is set for a replica that has not been linked to a primary since it started.
 	NeverLinked bool
 	// KeepsData is set for a replica that refuses to sync from a primary that came back without its data.
@@ -84,6 +86,10 @@ type Status struct {
 	Downstream []ledger.Addr
 	// Unsynced are the replicas in Downstream that are in a full sync.
 	Unsynced []ledger.Addr
+	// acks has the last acknowledgement of each replica in Downstream that is online.
+	acks []ack
+	// backlogStart is the offset of the first byte in the replication backlog.
+	backlogStart uint64
 	// Syncing is set for a replica that is in a full sync.
 	Syncing bool
 	// Stopping is set for a primary that asks for a hand-over before it shuts down.
@@ -137,6 +143,8 @@ func (i *Info) readLine(key, value string) {
 	case "master_link_down_since_seconds":
 		seconds, _ := strconv.ParseInt(value, 10, 64)
 		i.LinkDown, i.NeverLinked = time.Duration(min(max(1, seconds), secondsMax))*time.Second, seconds < 0
+	case "master_last_io_seconds_ago":
+		i.linkIdle = inSeconds(value)
 	case "loading":
 		i.Loading = value == "1"
 	case "aof_enabled":
@@ -161,6 +169,8 @@ func (i *Info) readLine(key, value string) {
 		i.ForkOffset, _ = strconv.ParseInt(value, 10, 64)
 	case "master_repl_offset":
 		i.ReplOffset = unsigned(value)
+	case "repl_backlog_first_byte_offset":
+		i.backlogStart = unsigned(value)
 	case "fencing_epoch", "role_epoch": // Servers up to 0.3.0 send only role_epoch.
 		i.KnowsEpochs, i.RoleEpoch = true, ledger.Epoch(unsigned(value))
 	case "acl_digest":
@@ -211,6 +221,8 @@ func (i *Info) readReplica(value string) {
 		i.Downstream = append(i.Downstream, a)
 		if state := attribute(value, "state="); state != "" && state != "online" {
 			i.Unsynced = append(i.Unsynced, a)
+		} else if lag := attribute(value, "lag="); lag != "" {
+			i.acks = append(i.acks, ack{from: a, offset: unsigned(attribute(value, "offset=")), age: inSeconds(lag)})
 		}
 	}
 }
@@ -235,6 +247,11 @@ func attribute(list, prefix string) string {
 func unsigned(s string) uint64 {
 	n, _ := strconv.ParseUint(s, 10, 64)
 	return n
+}
+
+// inSeconds parses a number of seconds, and returns 0 if s is malformed or negative.
+func inSeconds(s string) time.Duration {
+	return time.Duration(min(unsigned(s), secondsMax)) * time.Second
 }
 
 func alphanumeric(s string) bool {

@@ -86,15 +86,19 @@ type Server struct {
 	liveness *liveness
 }
 
-// Avoidance says how strongly the choice of a candidate avoids a replica that would take no writes after its promotion.
+// Avoidance is how badly a replica has done in its rehearsal as the successor of a dead primary.
 type Avoidance uint8
 
-// The values of Avoidance: how strongly the choice of a failover candidate avoids a replica.
+// The values of Avoidance, from best to worst.
 const (
-	NotAvoided         Avoidance = iota
-	AvoidedAmongEquals           // The replica loses only to one with the same priority and offset.
-	AvoidedAlways
+	NotAvoided Avoidance = iota
+	Flawed               // The replica refuses a command of its promotion, which strict mode can do without.
+	Unfollowed           // The replica would take no writes, because too few others would follow it.
+	Unfit                // The replica would take no writes, and has a fault of its own.
 )
+
+// IsFaulty reports whether the replica itself has failed, and not only those that would have to follow it.
+func (a Avoidance) IsFaulty() bool { return a == Flawed || a == Unfit }
 
 // IsPrimary reports whether this sentinel watches the server as the primary.
 func (s *Server) IsPrimary() bool { return s == s.Fleet.Primary }
@@ -242,6 +246,7 @@ func (s *Server) informed(r Reply, asked time.Duration) {
 	s.read(s.InfoText)
 	s.InfoAt = f.Now
 	s.InfoAsked = asked
+	s.trackAcks(before.acks)
 	s.conns[env.Commands].informed = true
 	f.Answered = s
 	if s.RunID != before.RunID {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"strconv"
+	"strings"
 
 	"valkey/frontend/outlook"
 	"valkey/sentinel/monitor/classify"
@@ -23,13 +24,23 @@ func PrimaryLoss(s *observe.Server) bool { return s.IsPrimary() }
 
 // Obstacle returns why leader would take no writes as the primary once the servers in lost are gone. If leader is a
 // replica, the check includes its promotion and the new connections to it; the current primary keeps the connections
-// that it has. Anything that was not tested is assumed to work, as in stock Sentinel.
+// that it has. A connection that was not tested is assumed to work, as in stock Sentinel.
 func (r *Rehearsal) Obstacle(leader *observe.Server, lost Loss) warning.Warning {
 	if !leader.IsPrimary() {
-		if w := cmp.Or(r.PassedOver(leader), r.refusesWrites(leader)); w.Found() {
+		if w := r.ownObstacle(leader); w.Found() {
 			return w
 		}
 	}
+	return r.lacksFollowers(leader, lost)
+}
+
+// ownObstacle returns why candidate would take no writes, however many replicas followed it.
+func (r *Rehearsal) ownObstacle(candidate *observe.Server) warning.Warning {
+	return cmp.Or(r.PassedOver(candidate), r.refusesWrites(candidate))
+}
+
+// lacksFollowers warns if leader would have too few replicas to take writes once the servers in lost are gone.
+func (r *Rehearsal) lacksFollowers(leader *observe.Server, lost Loss) warning.Warning {
 	return cmp.Or(r.lacksMembers(leader, lost), r.lacksReplicas(leader, lost))
 }
 
@@ -69,57 +80,85 @@ func (r *Rehearsal) refusesWrites(candidate *observe.Server) (none warning.Warni
 // gone.
 func (r *Rehearsal) lacksMembers(leader *observe.Server, lost Loss) (none warning.Warning) {
 	needed := r.owner.MembersNeeded(leader)
-	able, gaps := r.followers(leader, lost, needed, r.owner.CouldBeMember)
+	t := r.followers(leader, lost, needed, r.owner.Admits)
 	switch {
-	case able >= needed:
+	case t.able >= needed:
 		return none
 	case leader.IsPrimary():
-		return warning.NeededReplica.With("min-sync-replicas", strconv.Itoa(needed), strconv.Itoa(able))
-	case len(gaps) > 0:
-		return noNewLinks(gaps)
+		return t.explain(warning.NeededReplica.With("min-sync-replicas", strconv.Itoa(needed), strconv.Itoa(t.able)))
+	case len(t.gaps) > 0:
+		return noNewLinks(t.gaps)
 	}
-	return warning.SyncNoSpare.With(strconv.Itoa(needed+1), strconv.Itoa(able+1))
+	return t.explain(warning.SyncNoSpare.With(strconv.Itoa(needed+1), strconv.Itoa(t.able+1)))
 }
 
 // lacksReplicas warns if leader would have fewer replicas than min-replicas-to-write once the servers in lost are gone.
 func (r *Rehearsal) lacksReplicas(leader *observe.Server, lost Loss) (none warning.Warning) {
 	needed := leader.Profile.ReplicasNeeded()
-	counts := func(s *observe.Server) bool { return !leader.IsPrimary() || s.LinkUp }
-	able, gaps := r.followers(leader, lost, needed, counts)
+	t := r.followers(leader, lost, needed, func(*observe.Server) bool { return true })
 	switch {
-	case able >= needed:
+	case t.able >= needed:
 		return none
 	case leader.IsPrimary():
-		return warning.NeededReplica.With("min-replicas-to-write", strconv.Itoa(needed), strconv.Itoa(able))
-	case len(gaps) > 0:
-		return noNewLinks(gaps)
+		return t.explain(warning.NeededReplica.With("min-replicas-to-write", strconv.Itoa(needed), strconv.Itoa(t.able)))
+	case len(t.gaps) > 0:
+		return noNewLinks(t.gaps)
 	}
-	return warning.FewReplicas.With(fmt.Sprintf("%s needs %d and would have %d", name(leader), needed, able))
+	return t.explain(warning.FewReplicas.With(fmt.Sprintf("%s needs %d and would have %d", name(leader), needed, t.able)))
 }
 
 func noNewLinks(gaps []Gap) warning.Warning {
 	return warning.NoNewLinks.With(warning.List(gaps, ", ", Gap.String))
 }
 
-// followers counts, up to needed, the servers that could replicate from leader, and lists what prevents the others. It
-// skips the servers for which lost returns true or counts returns false.
+// tally is the number of replicas that a server would have as the primary, and what keeps the others away.
+type tally struct {
+	able int
+	gaps []Gap
+	// omitted names each server that does not count although it has no gap, with the cause.
+	omitted []string
+}
+
+func (t *tally) omit(s *classify.Server, why string) {
+	t.omitted = append(t.omitted, name(s.Server)+" "+why)
+}
+
+// explain puts the servers that do not count in front of w, which would otherwise seem to have overlooked them.
+func (t tally) explain(w warning.Warning) warning.Warning {
+	if len(t.omitted) == 0 {
+		return w
+	}
+	return w.About(warning.List(t.omitted, ", ", strings.Clone) + ", so")
+}
+
+// followers counts, up to needed, the servers that could replicate from leader. It skips those in lost. admits
+// says which of them an in-sync set would take.
 func (r *Rehearsal) followers(
-	leader *observe.Server, lost Loss, needed int, counts func(*observe.Server) bool,
-) (able int, gaps []Gap) {
+	leader *observe.Server, lost Loss, needed int, admits func(*observe.Server) bool,
+) (t tally) {
 	for s := range r.survey.Servers {
-		if able == needed {
+		if t.able == needed {
 			break
 		}
-		if s.Server == leader || lost(s.Server) || !takesPart(s) || !counts(s.Server) {
+		if s.Server == leader || lost(s.Server) || s.Hidden || s.Alias && !s.IsPrimary() {
 			continue
 		}
-		if gap := r.followingGap(s, leader); gap.certain() {
-			gaps = append(gaps, gap)
-		} else {
-			able++
+		switch gap, why := r.followingGap(s, leader), r.whyNotInSync(s.Server, leader); {
+		case s.Stranger:
+			t.omit(s, "is not known to have this fleet's data")
+		case !takesPart(s):
+			t.omit(s, "gives no valid reply")
+		case gap.certain() && admits(s.Server):
+			t.gaps = append(t.gaps, gap)
+		case why != "":
+			t.omit(s, why)
+		case !admits(s.Server):
+			t.omit(s, "may not join the in-sync set")
+		default:
+			t.able++
 		}
 	}
-	return able, gaps
+	return t
 }
 
 // followingGap returns why s could not become a replica of leader, or the zero Gap.
@@ -127,27 +166,40 @@ func (r *Rehearsal) followingGap(s *classify.Server, leader *observe.Server) Gap
 	if leader.IsPrimary() {
 		return Gap{}
 	}
+	refused := r.resultOf(s.Server).refused
+	// A server that refuses MULTI runs the commands after it one by one. Those were not rehearsed, but a report on strict
+	// mode shows that it accepts `SLAVEOF`.
+	obeysAnyway := refused.Command == "MULTI" && r.owner.Admits(s.Server)
 	// It does not matter if the current primary refuses REPLICAOF, since a hand-over makes it a replica without that
 	// command.
-	if refused := r.resultOf(s.Server).refused; refused.Found() && !s.IsPrimary() {
+	if refused.Found() && !obeysAnyway && !s.IsPrimary() {
 		return refused
 	}
 	gap, _ := r.Link(s.Server, leader)
 	return gap
 }
 
-// markAvoided tells package candidate which replicas would not serve after the primary's death. In strict mode every
-// candidate has all acknowledged writes, so one that would serve always ranks first. Otherwise having more data matters
-// more, and the mark only breaks ties.
+// markAvoided tells package candidate how each replica would do after the primary's death.
 func (r *Rehearsal) markAvoided() {
 	for _, s := range r.fleet.Replicas {
-		switch {
-		case s.Priority == 0 || s.Answers() && !r.Obstacle(s, PrimaryLoss).Found():
-			s.Avoided = observe.NotAvoided
-		case r.owner.Promised():
-			s.Avoided = observe.AvoidedAlways
-		default:
-			s.Avoided = observe.AvoidedAmongEquals
-		}
+		s.Avoided = r.avoidance(s)
 	}
+}
+
+func (r *Rehearsal) avoidance(s *observe.Server) observe.Avoidance {
+	if s.Priority == 0 {
+		return observe.NotAvoided
+	}
+	if !s.Answers() || replicationFault(s) != "" || r.ownObstacle(s).Found() {
+		return observe.Unfit
+	}
+	switch refuses, isAlone := r.resultOf(s).refused.Found(), r.lacksFollowers(s, PrimaryLoss).Found(); {
+	case refuses && isAlone:
+		return observe.Unfit
+	case isAlone:
+		return observe.Unfollowed
+	case refuses:
+		return observe.Flawed
+	}
+	return observe.NotAvoided
 }
