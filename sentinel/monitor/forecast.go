@@ -31,7 +31,7 @@ func (c forecast) risks(list []warning.Warning) []warning.Warning {
 		ifAny(warning.CertificateExpired, c.certificates(true)), ifAny(warning.CertificateExpires, c.certificates(false)),
 		ifAny(warning.StaleLogin, logins), ifAny(warning.RehearsalFailed, links),
 		ifAny(warning.CannotLoad, c.smallReplicas()), ifAny(warning.OtherSettings, c.otherSettings()),
-		ifAny(warning.ZoneRisk, append(c.zonesOfSentinels(), c.zoneOfCopies()...)),
+		ifAny(warning.ZoneRisk, append(c.zonesOfSentinels(), c.zoneOfCopies()...)), c.rehearsal.OutOfSync(),
 	} {
 		if w.Found() {
 			list = append(list, w)

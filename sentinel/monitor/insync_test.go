@@ -62,6 +62,9 @@ func TestOnlyAReplicaThatIsInSyncOrCouldResumeCounts(t *testing.T) {
 		e := replicating(t, 1, c.changes)
 		u, _ := e.mon.Usable("m")
 		obstacle, early := e.field("failover-obstacle"), e.mon.watches["m"].rehearsal.OutOfSync().String()
+		if all := e.field("warnings"); !strings.Contains(all, early) {
+			t.Errorf("%s: the warnings lack %q: %s", name, early, all)
+		}
 		named := strings.Contains(obstacle, serverC+" "+c.cause) && strings.HasSuffix(obstacle, "[few-replicas]")
 		if !u.Group || c.counts && obstacle != "" || !c.counts && !named {
 			t.Errorf("%s: the obstacle is %q, and CKQUORUM has %+v", name, obstacle, u)

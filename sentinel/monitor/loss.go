@@ -36,7 +36,7 @@ func (l losses) outage(lost rehearsal.Loss) (none warning.Warning) {
 	if w := l.chooser.Obstacle(); w.Found() || f.Deferred {
 		return w
 	}
-	choice := l.chooser.Choose(0, false).Without("lost", lost)
+	choice := l.chooser.Foresee().Without("lost", lost)
 	if choice.Best == nil {
 		return warning.NoCandidate.With("all are on the primary's machine")
 	}
