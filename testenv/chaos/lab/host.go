@@ -62,8 +62,8 @@ type Host struct {
 	process *os.Process
 	// namespace is the container's network namespace, or nil while the host is down.
 	namespace atomic.Pointer[os.File]
-	// drops holds the nftables rules of the host's packet filter.
-	drops []string
+	// drops and outgoingDrops hold the nftables rules for the packets that the host receives and sends.
+	drops, outgoingDrops []string
 }
 
 // AddHost gives a host its address and its folder. It does not start it.
@@ -116,7 +116,7 @@ func (h *Host) Start() error {
 	if h.process, err = os.FindProcess(c.State.Pid); err != nil {
 		return h.failed("find the process of", err)
 	}
-	if len(h.drops) == 0 {
+	if !h.isFiltered() {
 		return nil
 	}
 	return h.filter()

@@ -114,6 +114,18 @@ func DropNewCalls(from, to []*Host, port int) error {
 	return drop(from, to, fmt.Sprintf("tcp dport %d tcp flags & (syn|ack) == syn", port))
 }
 
+// DropCallsOfGroup is like DropCalls, but only for processes with the group id gid. It filters at the senders, since
+// only they know who owns a socket. TCP takes that for packet loss.
+func DropCallsOfGroup(from, to []*Host, port, gid int) error {
+	return Each(from, func(h *Host) error {
+		for _, receiver := range to {
+			rule := fmt.Sprintf("meta skgid %d ip daddr %v tcp dport %d drop;", gid, receiver.IP, port)
+			h.outgoingDrops = append(h.outgoingDrops, rule)
+		}
+		return h.filter()
+	})
+}
+
 // Partition drops the packets between the hosts in a and the hosts in b, in both directions.
 func Partition(a, b []*Host) error { return errors.Join(Drop(a, b), Drop(b, a)) }
 
@@ -132,13 +144,15 @@ func (l *Lab) Heal() error { return heal(l.hosts) }
 
 func heal(hosts []*Host) error {
 	return Each(hosts, func(h *Host) error {
-		if len(h.drops) == 0 {
+		if !h.isFiltered() {
 			return nil
 		}
-		h.drops = nil
+		h.drops, h.outgoingDrops = nil, nil
 		return h.filter()
 	})
 }
+
+func (h *Host) isFiltered() bool { return len(h.drops)+len(h.outgoingDrops) > 0 }
 
 // filter replaces the rules of a running host in one transaction.
 func (h *Host) filter() error {
@@ -147,7 +161,8 @@ func (h *Host) filter() error {
 	}
 	nft := exec.Command("nft", "-f", "-")
 	nft.Stdin = strings.NewReader("table ip chaos\ndelete table ip chaos\n" +
-		"table ip chaos { chain input { type filter hook input priority 0; " + strings.Join(h.drops, " ") + " }; }\n")
+		"table ip chaos { chain input { type filter hook input priority 0; " + strings.Join(h.drops, " ") + " };\n" +
+		"chain output { type filter hook output priority 0; " + strings.Join(h.outgoingDrops, " ") + " }; }\n")
 	return h.failed("filter the packets of", within(h.namespace.Load(), func() error {
 		if out, err := nft.CombinedOutput(); err != nil {
 			return fmt.Errorf("%w: %s", err, out)
