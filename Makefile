@@ -284,8 +284,9 @@ crossings: $(if $(FOLDER),,build) ## every pair of mode, feature, state, event a
 	@go run ./testenv/crossings $(CROSSED) $(ARGS)
 comparison: $(if $(FOLDER),,build) ## the same trials on ours, VALKEY=<folder> and FROM=<last release>; fails where ours is clearly worse; needs root
 	@go run ./testenv/crossings -compare $(CROSSED) $(ARGS)
-breakages: ## in 100 trials, break one thing, ask CKQUORUM, kill the primary, and compare (SEED=1 ONLY=tls); needs root
-	@$(MAKE) --no-print-directory crossings ARGS='-breakages 100 -parallel 8 $(ARGS)'
+breakages: $(if $(FOLDER),,build) ## break a fleet, ask its checks, kill the primary or a machine, and compare (TRIALS=200 SEED=1 ONLY=tls BREAK=link-cut LOSE=machine-1 ROUND=7); needs root
+	@go run ./testenv/crossings $(CROSSED) -breakages $(or $(TRIALS),200) -break '$(BREAK)' -lose '$(LOSE)' \
+		-round $(or $(ROUND),0) -parallel 8 $(ARGS)
 crossings-short: $(if $(FOLDER),,build) ## the fixed list of crossings that CI runs; needs root
 	@go run ./testenv/crossings -trials testenv/crossings/ci.txt -parallel 3 -bin '$(or $(FOLDER),bin)' \
 		$(if $(LOGS),-dir '$(LOGS)/crossings') $(ARGS)

@@ -11,21 +11,40 @@ import (
 
 	"valkey/testenv"
 	"valkey/testenv/chaos/lab"
-	"valkey/testenv/ha"
 )
 
-// breakage is one mistake that an operator can make. Whether it prevents a failover depends on which machines it
-// affects and on the fleet's settings, so the table lists no expected outcome: the trial finds out by killing the
-// primary.
+// breakage is one thing that can go wrong while the primary lives. Whether it prevents a failover depends on which
+// machines it affects and on the fleet's settings, so the tables list no expected outcome: the trial finds out.
 type breakage struct {
 	name string
-	// apply breaks the machines in struck: one replica's, both replicas', or all.
-	apply func(t *trial, struck []*machine) error
-	// sparesPrimary keeps the breakage off the primary, because it would stop the primary at once and start a failover.
-	sparesPrimary bool
-	needsTLS      bool
-	// noticedWithin is how long the sentinels may take to notice the breakage, if that is longer than askAfter.
+	// install runs before the fleet first starts, and is optional. apply breaks the running fleet.
+	install, apply action
+	// scopes defaults to anyServers. A breakage that would start a failover at once is kept off the primary.
+	scopes   []scope
+	needs    need
+	needsTLS bool
+	// noticedWithin is how long after a first CKQUORUM the sentinels may take to notice the breakage. If it is 0, the
+	// first reply counts.
 	noticedWithin time.Duration
+	// recurs says that the breakage wears off, and is applied again and again until writes resume.
+	recurs bool
+}
+
+// action does something to the machines that a breakage strikes, and processAction to a single process.
+type (
+	action        func(t *trial, struck []*machine) error
+	processAction func(*trial, *process) error
+)
+
+func (b *breakage) fits(c crossing) bool { return !b.needsTLS || c.feature.tls }
+
+func (b *breakage) ofSentinels() bool { return slices.Contains(sentinelBreakages, b) }
+
+func (b *breakage) possibleScopes() []scope {
+	if b.scopes == nil {
+		return slices.Clone(anyServers)
+	}
+	return slices.Clone(b.scopes)
 }
 
 // replicaUser and sentinelUser are separate, so that a breakage can lock out only replicas or only sentinels. Each name
@@ -35,7 +54,10 @@ const replicaUser, sentinelUser = "copier", "watcher"
 // sentinelsAgreeWithin is how long the sentinels may take to tell each other whether they can connect to a server.
 const sentinelsAgreeWithin = 35 * time.Second
 
-var breakages = []*breakage{
+// breakages has the order in which a trial applies them: each comes before those that would keep it from being applied.
+var breakages = slices.Concat(syncBreakages, serverBreakages, sentinelBreakages)
+
+var serverBreakages = []*breakage{
 	{name: "nothing", apply: setting("hz", 20)},
 	{name: "second-password", apply: userRule(replicaUser, ">another")},
 	{name: "wrong-primaryauth", apply: setting("primaryauth", "wrong")},
@@ -43,71 +65,77 @@ var breakages = []*breakage{
 	{name: "replica-password", apply: userRule(replicaUser, "resetpass", ">another")},
 	{name: "replica-user-off", apply: userRule(replicaUser, "off")},
 	{name: "no-psync", apply: userRule(replicaUser, "-psync")},
-	{name: "no-replconf", apply: userRule(replicaUser, "-replconf"), sparesPrimary: true},
+	{name: "no-replconf", apply: userRule(replicaUser, "-replconf"), scopes: anyReplicas},
 	{name: "source-address", apply: setting("bind-source-addr", "192.0.2.1")},
 	{name: "sentinel-password", apply: userRule(sentinelUser, "resetpass", ">another")},
-	{name: "no-slaveof", apply: userRule(sentinelUser, "-slaveof"), sparesPrimary: true},
+	{name: "no-slaveof", apply: userRule(sentinelUser, "-slaveof"), scopes: anyReplicas},
 	{name: "no-config", apply: userRule(sentinelUser, "-config")},
 	{name: "no-client-kill", apply: userRule(sentinelUser, "-client|kill")},
 	{name: "no-exec", apply: userRule(sentinelUser, "-exec")},
 	{name: "no-subscribe", apply: userRule(sentinelUser, "-subscribe")},
-	{name: "renamed-psync", apply: renaming("PSYNC"), sparesPrimary: true},
-	{name: "renamed-config", apply: renaming("CONFIG"), sparesPrimary: true},
+	{name: "renamed-psync", apply: renaming("PSYNC"), scopes: anyReplicas},
+	{name: "renamed-config", apply: renaming("CONFIG"), scopes: anyReplicas},
 	{name: "firewall-between", apply: dropBetweenReplicas},
 	{name: "firewall-for-new", apply: dropNewCalls, noticedWithin: sentinelsAgreeWithin},
 	{name: "other-issuer", apply: changeIssuer, needsTLS: true},
-	{name: "plain-replication", apply: setting("tls-replication", "no"), needsTLS: true, sparesPrimary: true},
+	{name: "plain-replication", apply: setting("tls-replication", "no"), needsTLS: true, scopes: anyReplicas},
 	{name: "priority-0", apply: setting("replica-priority", 0)},
 	{name: "more-replicas", apply: setting("min-replicas-to-write", 2)},
-	{name: "small-maxmemory", apply: setting("maxmemory", 1), sparesPrimary: true},
-	{name: "server-down", apply: stopping(func(m *machine) *process { return m.server }), sparesPrimary: true},
-	{name: "sentinel-down", apply: stopping(func(m *machine) *process { return m.sentinel }), sparesPrimary: true},
-	{name: "high-quorum", apply: onSentinels("SENTINEL", "SET", ha.Name, "quorum", 4)},
-	{name: "paused", apply: onSentinels("SENTINEL", "PAUSE", ha.Name)},
+	{name: "small-maxmemory", apply: setting("maxmemory", 1), scopes: anyReplicas},
+	{
+		name: "server-read-only", install: giveServersDisks, apply: onEach(serverOf, abortDisk),
+		scopes: anyReplicas, needs: needsPowerCuts, noticedWithin: askAfter,
+	},
+	{
+		name: "server-disk-full", install: giveServersDisks, apply: onEach(serverOf, exhaustDisk),
+		scopes: anyReplicas, needs: needsPowerCuts, noticedWithin: askAfter,
+	},
+	{
+		name: "server-disk-hangs", apply: onEach(serverOf, hangDisk),
+		scopes: anyReplicas, needs: needsStrace, noticedWithin: askAfter,
+	},
+	{name: "server-down", apply: onEach(serverOf, kill), scopes: anyReplicas},
 }
 
-// onServers returns a breakage function that sends a command to each affected server.
-func onServers(words ...any) func(*trial, []*machine) error {
-	return func(_ *trial, struck []*machine) (err error) {
+func serverOf(m *machine) *process { return m.server }
+
+func sentinelOf(m *machine) *process { return m.sentinel }
+
+// onEach returns an action that calls do for one process of each struck machine.
+func onEach(which func(*machine) *process, do processAction) action {
+	return func(t *trial, struck []*machine) (err error) {
 		for _, m := range struck {
-			_, refusal := m.server.ask(words...)
-			err = errors.Join(err, refusal)
+			err = errors.Join(err, do(t, which(m)))
 		}
 		return err
 	}
 }
 
-func setting(pairs ...any) func(*trial, []*machine) error {
+func sending(words command) processAction {
+	return func(_ *trial, p *process) error {
+		_, err := p.ask(words...)
+		return err
+	}
+}
+
+func kill(_ *trial, p *process) error {
+	p.stop(syscall.SIGKILL)
+	return nil
+}
+
+func onServers(words ...any) action { return onEach(serverOf, sending(words)) }
+
+func setting(pairs ...any) action {
 	return onServers(append(command{"CONFIG", "SET"}, pairs...)...)
 }
 
-func userRule(user string, rules ...any) func(*trial, []*machine) error {
+func userRule(user string, rules ...any) action {
 	return onServers(append(command{"ACL", "SETUSER", user}, rules...)...)
 }
 
-// onSentinels sends a command to all sentinels, since each answers CKQUORUM for its own settings.
-func onSentinels(words ...any) func(*trial, []*machine) error {
-	return func(t *trial, _ []*machine) (err error) {
-		for _, m := range t.machines {
-			_, refusal := m.sentinel.ask(words...)
-			err = errors.Join(err, refusal)
-		}
-		return err
-	}
-}
-
-func stopping(which func(*machine) *process) func(*trial, []*machine) error {
-	return func(_ *trial, struck []*machine) error {
-		for _, m := range struck {
-			which(m).stop(syscall.SIGKILL)
-		}
-		return nil
-	}
-}
-
-// renaming returns a breakage function that restarts the affected servers one by one, with the named command hidden by
+// renaming returns an action that restarts the affected servers one by one, with the named command hidden by
 // rename-command.
-func renaming(name string) func(*trial, []*machine) error {
+func renaming(name string) action {
 	return func(t *trial, struck []*machine) error {
 		for _, m := range struck {
 			m.server.stop(syscall.SIGTERM)

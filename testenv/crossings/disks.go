@@ -11,8 +11,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// disk is a server's data folder. Once it is formatted, it is an ext4 file system in an image file, which can simulate
-// a power cut.
+// disk is a process's data folder. Once it is formatted, it is an ext4 file system in an image file, which can
+// simulate a power cut.
 type disk struct {
 	dir       string
 	formatted bool
@@ -113,14 +113,23 @@ func (d *disk) cramp(leave int64) error {
 
 func (d *disk) uncramp() error { return os.RemoveAll(d.filler()) }
 
+func diskOf(p *process) *disk { return &disk{dir: p.dataDir()} }
+
+func (t *trial) formatDisk(d *disk) error {
+	if err := d.format(); err != nil {
+		return err
+	}
+	t.cleanups = append(t.cleanups, d.unmount)
+	return nil
+}
+
 // giveDisks puts each server's data on a disk of its own.
 func giveDisks(t *trial) error {
 	for _, m := range t.machines {
-		m.disk = &disk{dir: m.server.dataDir()}
-		if err := m.disk.format(); err != nil {
+		m.disk = diskOf(m.server)
+		if err := t.formatDisk(m.disk); err != nil {
 			return err
 		}
-		t.cleanups = append(t.cleanups, m.disk.unmount)
 	}
 	return nil
 }

@@ -3,8 +3,6 @@ package main
 import (
 	"errors"
 	"fmt"
-	"math/rand/v2"
-	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -13,8 +11,8 @@ import (
 	"valkey/testenv/ha"
 )
 
-// The event "breakage" breaks one thing, asks CKQUORUM whether writes would resume without the primary, kills the
-// primary, and compares the outcome with the answer. A wrong yes fails the trial, and so does a wrong no.
+// The event "breakage" breaks the fleet as its [scenario] says, asks the checks whether writes would resume, kills the
+// primary or a machine, and compares the outcome with the answers. A wrong yes fails the trial, and so does a wrong no.
 
 const (
 	// askAfter is the delay between breaking something and asking CKQUORUM. It is long enough for the sentinels to find a
@@ -23,6 +21,9 @@ const (
 	// steadyFor is how long a new primary must keep serving. That is long enough for the sentinels to find it down if they
 	// cannot connect to it.
 	steadyFor = 2 * downAfter
+	// recurEvery is the time between two applications of a breakage that recurs. It is well below the 30 s of Valkey's
+	// TILT, and leaves time for a failover.
+	recurEvery = 3 * downAfter
 )
 
 // canBeBroken reports whether the breakage event fits c. It excludes states that would add a second fault, and features
@@ -30,23 +31,6 @@ const (
 func canBeBroken(c crossing) bool {
 	plain := c.feature.name != "users" && !c.feature.evicts && c.feature.needs == ""
 	return (c.mode == async || c.mode == strict) && c.state.name == healthy && plain
-}
-
-// planBreakages plans up to n trials of the breakage event, cycling through the table of breakages.
-func planBreakages(candidates []crossing, n int, seed uint64) (planned []crossing) {
-	random := rand.New(rand.NewPCG(seed, 0))
-	for round := range n {
-		b := breakages[round%len(breakages)]
-		fitting := slices.DeleteFunc(slices.Clone(candidates), func(c crossing) bool {
-			return c.event.harm != foretold || b.needsTLS && !c.feature.tls
-		})
-		if len(fitting) > 0 {
-			c := fitting[random.IntN(len(fitting))]
-			c.breakage, c.round = b, round+1
-			planned = append(planned, c)
-		}
-	}
-	return planned
 }
 
 // installBreakable gives replicas and sentinels separate ACL users. Three in four asynchronous fleets also get the
@@ -65,98 +49,80 @@ func installBreakable(t *trial) (err error) {
 	if t.feature.tls {
 		err = errors.Join(err, t.makeOtherAuthority())
 	}
+	for _, f := range t.scenarioOf(t.crossing).faults {
+		if f.install != nil {
+			err = errors.Join(err, f.install(t, t.machinesIn(f.scope)))
+		}
+	}
 	return err
-}
-
-// chooseBreakage returns the trial's breakage, and the machines to apply it to.
-func (t *trial) chooseBreakage() (b *breakage, struck []*machine) {
-	if b = t.breakage; b == nil {
-		fitting := slices.DeleteFunc(slices.Clone(breakages), func(b *breakage) bool { return b.needsTLS && !t.feature.tls })
-		b = fitting[t.draw("breakage", len(fitting))]
-	}
-	scopes := [][]*machine{t.copies[1:2], t.copies[2:], t.copies[1:], t.copies[1:], t.copies}
-	if b.sparesPrimary {
-		scopes = scopes[:len(scopes)-1]
-	}
-	return b, scopes[t.draw("scope", len(scopes))]
 }
 
 // breakAndCompare carries out the breakage event.
 func breakAndCompare(t *trial) error {
-	b, struck := t.chooseBreakage()
-	primary := t.copies[0]
-	running := func(m *machine) bool { return m.sentinel.running() }
-	t.say("breakage: %s on %d machines, the first of which is %s", b.name, len(struck), struck[0].Name)
-	if err := b.apply(t, struck); err != nil {
+	s := t.scenarioOf(t.crossing)
+	t.outcome = s.String()
+	if err := t.applyFaults(s.faults); err != nil {
 		return err
 	}
-	others := slices.Concat(t.copies[1+t.draw("asked", 2):], t.copies)
-	asked := others[slices.IndexFunc(others, running)].sentinel
-	if b.noticedWithin != 0 {
-		_, _ = asked.ask("SENTINEL", "CKQUORUM", ha.Name) // Ask once early, as a periodic health check would have.
-	}
-	pause(t.ctx, max(askAfter, b.noticedWithin))
-	foreseen, err := foresee(asked)
+	t.awaitNotice(s)
+	forecasts, err := t.askChecks()
 	if err != nil {
 		return err
 	}
-	// A no from CKQUORUM is about losing only the primary. A yes also covers losing its whole machine, unless the reply
-	// warns of [machine-risk].
-	withMachine := foreseen.resumes && t.draw("machine", 3) == 0
-	if withMachine && strings.Contains(foreseen.reply, "[machine-risk]") {
-		foreseen.resumes = false
-	}
-	if !primary.isPrimary() {
+	if !t.first.isPrimary() {
 		return errors.New("the primary has changed before the kill")
 	}
-	t.say("CKQUORUM: %s", foreseen.reply)
-	t.say("killing the primary; its sentinel too: %t", withMachine)
-	primary.server.stop(syscall.SIGKILL)
-	if withMachine {
-		primary.sentinel.stop(syscall.SIGKILL)
+	lost, err := t.lose(s.loss)
+	if err != nil {
+		return err
 	}
-	outage := t.awaitSteadyService()
-	t.outcome = fmt.Sprintf("%s on %d: writes resume: %t", b.name, len(struck), outage == nil)
-	t.check(checkForecast, foreseen.compare(outage))
+	outage := t.awaitSteadyService(s)
+	t.outcome += fmt.Sprintf(": writes resume: %t", outage == nil)
+	t.say("%s (%v)", t.outcome, outage)
+	for _, f := range forecasts {
+		t.check(checkForecast, f.compare(s.loss, lost.server.node.Addr, outage))
+	}
+	return nil
+}
+
+func (t *trial) applyFaults(faults []fault) error {
+	for _, f := range faults {
+		t.say("breakage: %s@%s", f.name, f.scope)
+		if err := f.apply(t, t.machinesIn(f.scope)); err != nil {
+			return fmt.Errorf("%s: %w", f.name, err)
+		}
+	}
 	return nil
 }
 
-// forecast is a sentinel's reply to CKQUORUM, and whether it predicts that writes resume without the primary.
-type forecast struct {
-	reply   string
-	resumes bool
+// awaitNotice gives the sentinels the time that they may take to notice the scenario's faults.
+func (t *trial) awaitNotice(s scenario) {
+	pause(t.ctx, askAfter)
+	var longest time.Duration
+	for _, f := range s.faults {
+		longest = max(longest, f.noticedWithin)
+	}
+	if longest == 0 {
+		return
+	}
+	for _, m := range t.machines {
+		_, _ = m.sentinel.ask("SENTINEL", "CKQUORUM", ha.Name) // Ask once early, as a periodic health check would have.
+	}
+	pause(t.ctx, longest)
 }
 
-// finalCode matches the code at the end of a warning.
-var finalCode = regexp.MustCompile(`\[[a-z-]+\]$`)
-
-// foresee asks CKQUORUM whether writes would resume without the primary. An OK with a warning counts as a no if
-// `SENTINEL MASTER` shows that warning as failover-obstacle.
-func foresee(sentinel *process) (f forecast, err error) {
-	f.reply, err = sentinel.ask("SENTINEL", "CKQUORUM", ha.Name)
-	if errorCode(err) == "NOQUORUM" {
-		return forecast{reply: err.Error()}, nil
-	} else if err != nil {
-		return f, err
+// lose kills what l names, and returns its machine.
+func (t *trial) lose(l loss) (*machine, error) {
+	t.say("losing: %s", l)
+	if l == primaryProcess {
+		t.first.server.stop(syscall.SIGKILL)
+		return t.first, nil
 	}
-	record, err := sentinel.record()
-	code := finalCode.FindString(record["failover-obstacle"])
-	if !strings.Contains(f.reply, code) {
-		return f, fmt.Errorf("CKQUORUM leaves the obstacle %s out: %s", code, f.reply)
-	}
-	f.resumes = code == ""
-	return f, err
-}
-
-// compare returns an error unless CKQUORUM's forecast has come true. outage is nil if writes have resumed.
-func (f forecast) compare(outage error) error {
-	switch {
-	case f.resumes && outage != nil:
-		return fmt.Errorf("writes have not resumed (%w) after: %s", outage, f.reply)
-	case !f.resumes && outage == nil:
-		return fmt.Errorf("writes have resumed after: %s", f.reply)
-	}
-	return nil
+	lost := t.machines[slices.IndexFunc(t.machines, func(m *machine) bool { return m.Name == string(l) })]
+	err := t.isolate(lost) // A dead machine neither closes nor refuses connections.
+	lost.stop(syscall.SIGKILL)
+	pause(t.ctx, downAfter) // A primary that survives takes writes until it notices the loss.
+	return lost, err
 }
 
 // record returns the fields of the sentinel's reply to `SENTINEL MASTER`.
@@ -172,10 +138,15 @@ func (p *process) record() (map[string]string, error) {
 	return fields, nil
 }
 
-// awaitSteadyService waits until clients have been able to write to a new primary for steadyFor without a break.
-func (t *trial) awaitSteadyService() error {
-	var since time.Duration
+// awaitSteadyService waits until clients have been able to write for steadyFor without a break.
+func (t *trial) awaitSteadyService(s scenario) error {
+	recurring := slices.DeleteFunc(slices.Clone(s.faults), func(f fault) bool { return !f.recurs })
+	var since, recurAt time.Duration
 	return t.await(patience+steadyFor, func() error {
+		if since == 0 && t.now() >= recurAt {
+			t.check(checkSetup, t.applyFaults(recurring))
+			recurAt = t.now() + recurEvery
+		}
 		if err := errors.Join(t.clients.tryService(), t.isRecommended()); err != nil {
 			since = 0
 			return err

@@ -164,6 +164,9 @@ func (p *process) stop(signal syscall.Signal) {
 	}
 	wasRunning := p.running()
 	p.child.Signal(signal)
+	if signal == syscall.SIGKILL && p.tracer != nil {
+		_ = p.tracer.Process.Kill() // strace would hold a dying thread until its delay is over.
+	}
 	p.child.EndWithin(stopMax)
 	if wasRunning {
 		// As a service manager would, end the children that Valkey forks for its snapshots. Usually there is none.

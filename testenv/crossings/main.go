@@ -6,10 +6,10 @@
 // each combination must preserve. trial.go runs one combination, and checks.go checks the outcome. operator.go is the
 // event of a random sequence: it takes the steps of steps.go on the disks of disks.go, and survey.go checks it.
 // mistakes.go has the events in which that operator makes one mistake, which survey.go checks too.
-// foretold.go is the event that compares CKQUORUM's answer with the outcome of a failover, after one of the faults in
-// breakages.go. shards.go has the topology of a strict cluster, and shardevents.go the states and events specific to
-// it. comparison.go runs a trial on the programs of references.go too, costs.go counts the harm that each suffers, and
-// worse.go judges the difference.
+// foretold.go is the event that compares the answers of forecasts.go with the outcome of a failover, after faults that
+// scenarios.go chooses from breakages.go. shards.go has the topology of a strict cluster, and shardevents.go the states
+// and events specific to it. comparison.go runs a trial on the programs of references.go too, costs.go counts the harm
+// that each suffers, and worse.go judges the difference.
 package main
 
 import (
@@ -46,8 +46,10 @@ type options struct {
 	// breakages, if not 0, replaces the plan by that many trials of the event "breakage" (see foretold.go). round, if not
 	// 0, runs only the trial with that number.
 	breakages, round int
-	limit            time.Duration
-	list             bool
+	// broken and lost, if not empty, say what those trials break and kill.
+	broken, lost string
+	limit        time.Duration
+	list         bool
 	// shipped is the configuration of the packages, for the programs in bin.
 	shipped configFiles
 	// references is empty outside a comparison.
@@ -67,6 +69,8 @@ func main() {
 	flag.IntVar(&o.parallel, "parallel", 0, "trials that run at once; 0 is 5, or 2 with -compare")
 	flag.IntVar(&o.breakages, "breakages", 0, "run so many trials of the event breakage in place of a plan")
 	flag.IntVar(&o.round, "round", 0, "with -breakages: run only the trial with this number")
+	flag.StringVar(&o.broken, "break", "", "with -breakages: what to break, such as no-psync,link-cut@2+server-down")
+	flag.StringVar(&o.lost, "lose", "", "with -breakages: what to kill: primary, machine-1, machine-2 or machine-3")
 	flag.DurationVar(&o.limit, "limit", 0, "end the run after this time; 0 runs the whole plan")
 	flag.BoolVar(&o.list, "list", false, "print the plan, and run nothing")
 	flag.Parse()
@@ -104,7 +108,11 @@ func run(ctx context.Context, o options) error {
 	}
 	if o.list {
 		for _, c := range planned {
-			fmt.Println(c)
+			if c.scenario != nil {
+				fmt.Println(c.label(), c.scenario)
+			} else {
+				fmt.Println(c)
+			}
 		}
 		return nil
 	}
@@ -155,14 +163,15 @@ func (o options) workers() int {
 func (o options) choose() ([]crossing, error) {
 	if o.trials == "" {
 		candidates, err := selectCrossings(o.only)
-		if o.compare && err == nil {
+		switch {
+		case err != nil:
+			return nil, err
+		case o.compare:
 			return planComparison(candidates, o.seed)
+		case o.breakages != 0:
+			return o.planBreakages(candidates)
 		}
-		if o.breakages == 0 {
-			return plan(candidates, o.seed), err
-		}
-		otherRound := func(c crossing) bool { return o.round != 0 && c.round != o.round }
-		return slices.DeleteFunc(planBreakages(candidates, o.breakages, o.seed), otherRound), err
+		return plan(candidates, o.seed), nil
 	}
 	if o.only != "" {
 		return nil, errors.New("-trials and -only exclude each other")

@@ -27,11 +27,22 @@ const (
 	needsModules   need = "a C compiler and " + modulesProgram
 	needsRelease   need = "the last release"
 	needsStrace    need = "strace"
+	needsSetpriv   need = "setpriv"
 	needsCgroup    need = "a memory cgroup"
 	needsMounts    need = "a tmpfs"
 	needsClocks    need = "a wall clock that can be stepped"
 	needsPowerCuts need = "ext4 on a loop device"
 )
+
+func (o options) needsOf(c crossing) []need {
+	needs := []need{c.feature.needs, c.state.needs, c.event.needs}
+	if c.event.harm == foretold {
+		for _, f := range o.scenarioOf(c).faults {
+			needs = append(needs, f.needs)
+		}
+	}
+	return needs
+}
 
 // library returns the path of the compiled test module.
 func (o options) library() string { return filepath.Join(o.dir, "worker.so") }
@@ -55,6 +66,7 @@ func findMissing(o options) (map[need]error, error) {
 	missing := map[need]error{
 		needsModules:   cmp.Or(noCompiler, o.findProgram(modulesProgram)),
 		needsStrace:    exec.Command("strace", "-o", os.DevNull, "true").Run(),
+		needsSetpriv:   exec.Command("setpriv", "--pdeathsig=keep", "true").Run(),
 		needsCgroup:    tryCgroup(),
 		needsMounts:    tryMount(o.dir),
 		needsClocks:    testenv.CanShiftClocks(),

@@ -35,8 +35,8 @@ type crossing struct {
 	event       *event
 	manner      testenv.Manner
 
-	// breakage and round are set only in a run with -breakages, where the same crossing may recur. Rounds count from 1.
-	breakage *breakage
+	// scenario and round are set only in a run with -breakages, where the same crossing may recur. Rounds count from 1.
+	scenario *scenario
 	round    int
 }
 

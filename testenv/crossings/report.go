@@ -25,7 +25,7 @@ type report struct {
 
 // skip reports whether a trial lacks something that it needs, and counts it if so.
 func (r *report) skip(c crossing, missing map[need]error) bool {
-	for _, n := range []need{c.feature.needs, c.state.needs, c.event.needs} {
+	for _, n := range r.needsOf(c) {
 		if err := missing[n]; err != nil {
 			r.countSkipped(fmt.Sprintf("%s: %v", n, err))
 			return true
@@ -133,7 +133,8 @@ func (r *report) repeatCommand(c crossing) string {
 		return fmt.Sprintf("make comparison SEED=%d ONLY=%v FOLDER=%q FROM=%q VALKEY=%q", r.seed, c, r.bin, r.from, r.valkey)
 	}
 	if c.round != 0 {
-		return fmt.Sprintf("make breakages SEED=%d ONLY=%q FOLDER=%q ARGS='-round %d'", r.seed, r.only, r.bin, c.round)
+		return fmt.Sprintf("make breakages SEED=%d ONLY=%q BREAK=%q LOSE=%q FOLDER=%q ROUND=%d",
+			r.seed, r.only, r.broken, r.lost, r.bin, c.round)
 	}
 	text := fmt.Sprintf("make crossings SEED=%d ONLY=%v FOLDER=%q", r.seed, c, r.bin)
 	if c.state.needs == needsRelease {

@@ -116,11 +116,16 @@ func endDelays(t *trial) error { return t.setEverywhere("rdb-key-save-delay", 0,
 // sync.
 func outrunVictim(t *trial) error {
 	t.victim.server.child.Signal(syscall.SIGSTOP)
-	err := disconnectVictim(t)
+	defer t.victim.server.child.Signal(syscall.SIGCONT)
+	return t.outrun(t.victim)
+}
+
+// outrun disconnects a frozen replica, and overflows the backlog.
+func (t *trial) outrun(replica *machine) error {
+	err := t.disconnect(replica)
 	for n := 0; n < 8 && err == nil; n++ {
 		err = t.write(command{"SET", tag + "scratch", value(n, backlogBytes)}, command{"DEL", tag + "scratch"})
 	}
-	t.victim.server.child.Signal(syscall.SIGCONT)
 	return err
 }
 
@@ -140,10 +145,10 @@ func forceFullSync(t *trial, fields ...string) error {
 	})
 }
 
-func disconnectVictim(t *trial) error {
+func (t *trial) disconnect(replica *machine) error {
 	list, err := t.first.server.ask("CLIENT", "LIST", "TYPE", "replica")
 	for field := range strings.FieldsSeq(list) {
-		if strings.HasPrefix(field, fmt.Sprintf("addr=%v:", t.victim.IP)) {
+		if strings.HasPrefix(field, fmt.Sprintf("addr=%v:", replica.IP)) {
 			_, err = t.first.server.ask("CLIENT", "KILL", "ADDR", strings.TrimPrefix(field, "addr="))
 		}
 	}
@@ -176,16 +181,19 @@ func confine(t *trial) error {
 	return nil
 }
 
-// delayFsyncs attaches strace to the victim's server, also after each restart.
 func delayFsyncs(t *trial) error {
-	server := t.victim.server
-	server.tracing = []string{"--follow-forks", "--trace=fsync,fdatasync",
-		fmt.Sprint("--inject=fsync,fdatasync:delay_enter=", fsyncDelayMicros)}
-	if err := server.attachTracer(); err != nil {
+	return t.delayFsyncsOf(t.victim.server, fsyncDelayMicros*time.Microsecond)
+}
+
+// delayFsyncsOf attaches strace to a process, also after each restart.
+func (t *trial) delayFsyncsOf(p *process, delay time.Duration) error {
+	p.tracing = []string{"--follow-forks", "--trace=fsync,fdatasync",
+		fmt.Sprint("--inject=fsync,fdatasync:delay_enter=", delay.Microseconds())}
+	if err := p.attachTracer(); err != nil {
 		return err
 	}
 	return t.await(patience, func() error {
-		status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", server.child.PID()))
+		status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.child.PID()))
 		if strings.Contains(string(status), "TracerPid:\t0\n") {
 			return errors.New("strace has not attached")
 		}

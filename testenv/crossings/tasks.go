@@ -31,13 +31,18 @@ func (t *trial) task(words ...string) error {
 	return err
 }
 
-func (t *trial) taskArguments(words []string) []string {
+// fleetArguments returns the options with which valkey-cli finds the fleet.
+func (t *trial) fleetArguments() []string {
 	var sentinels []string
 	for _, m := range t.machines {
 		if m.sentinel != nil {
 			sentinels = append(sentinels, m.sentinel.node.Addr)
 		}
 	}
+	return append(t.access.cliOptions(), "--sentinel", strings.Join(sentinels, ","))
+}
+
+func (t *trial) taskArguments(words []string) []string {
 	timeout := patience
 	switch {
 	case t.event.harm == operated:
@@ -45,8 +50,7 @@ func (t *trial) taskArguments(words []string) []string {
 	case t.mustSucceed():
 		timeout = recoveryMax
 	}
-	return slices.Concat(t.access.cliOptions(), []string{"--sentinel", strings.Join(sentinels, ",")}, words,
-		[]string{"--timeout", fmt.Sprint(timeout.Seconds())})
+	return slices.Concat(t.fleetArguments(), words, []string{"--timeout", fmt.Sprint(timeout.Seconds())})
 }
 
 // watcher is called with a program's output so far, whenever that grows.

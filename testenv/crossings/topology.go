@@ -149,6 +149,11 @@ func (f *sentinelFleet) locate() (*machine, error) {
 	if len(named) == 1 && f.t.event.harm == operated { // An operator may run the fleet on one machine.
 		return f.t.machineOf(named[0]), nil
 	}
+	for _, server := range named { // A breakage may leave only one sentinel that knows the primary.
+		if m := f.t.machineOf(server); f.t.event.harm == foretold && m.isPrimary() {
+			return m, nil
+		}
+	}
 	return nil, errors.New("no two sentinels name the same primary")
 }
 

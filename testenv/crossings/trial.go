@@ -57,6 +57,8 @@ type trial struct {
 	held history.Period
 	// otherAuthority is a CA that the fleet does not trust. It is set only for a breakage with TLS.
 	otherAuthority *testenv.Authority
+	// impaired holds the machines whose sentinels a breakage has broken or cut off.
+	impaired []*machine
 	// outcome is a remark for the report, such as whether writes resumed after an operator's mistake.
 	outcome  string
 	failures []failure
