@@ -141,24 +141,24 @@ func (p *process) record() (map[string]string, error) {
 // awaitSteadyService waits until clients have been able to write for steadyFor without a break.
 func (t *trial) awaitSteadyService(s scenario) error {
 	recurring := slices.DeleteFunc(slices.Clone(s.faults), func(f fault) bool { return !f.recurs })
-	var since, recurAt time.Duration
-	return t.await(patience+steadyFor, func() error {
-		if since == 0 && t.now() >= recurAt {
+	var recurAt time.Duration
+	return t.await(patience, func() error {
+		if t.now() >= recurAt {
 			t.check(checkSetup, t.applyFaults(recurring))
 			recurAt = t.now() + recurEvery
 		}
-		if err := errors.Join(t.clients.tryService(), t.isRecommended()); err != nil {
-			since = 0
-			return err
-		}
-		if since == 0 {
-			since = t.now()
-		}
-		if t.now() < since+steadyFor {
-			return errors.New("the service has only just begun")
-		}
-		return nil
+		return t.trySteadyService()
 	})
+}
+
+// trySteadyService writes for steadyFor, or until the first error.
+func (t *trial) trySteadyService() error {
+	try := func() error { return errors.Join(t.clients.tryService(), t.isRecommended()) }
+	err := try()
+	for end := t.now() + steadyFor; err == nil && t.now() < end; err = try() {
+		pause(t.ctx, pollEvery)
+	}
+	return err
 }
 
 // isRecommended returns an error unless some sentinel shows the primary as up, which client libraries require.
