@@ -8,7 +8,7 @@ import (
 func TestReadinessNeverMisstatesAPrimary(t *testing.T) {
 	watch := func(n int) Watch { return Watch{Quorum: 2 + n%2, DownAfterMs: 5000, Blind: n%7 == 0} }
 	for _, primaries := range []int{1, 100, 10 * othersMax} {
-		sent := Readiness{Disk: DiskWorks}
+		var sent Readiness
 		for n := range primaries {
 			sent.Add(strconv.Itoa(n), watch(n))
 		}

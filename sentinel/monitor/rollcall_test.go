@@ -10,6 +10,14 @@ import (
 	"valkey/sentinel/monitor/env"
 )
 
+// What a sentinel may say about itself.
+var (
+	well     = outlook.Readiness{Condition: outlook.Condition{Disk: outlook.DiskWorks}}
+	probing  = outlook.Readiness{Condition: outlook.Condition{Disk: outlook.DiskProbing}}
+	readOnly = outlook.Readiness{Condition: outlook.Condition{Disk: outlook.DiskFailed, DiskError: "read-only"}}
+	tilted   = outlook.Readiness{Condition: outlook.Condition{Disk: outlook.DiskWorks, Mute: "it is in TILT mode"}}
+)
+
 // trio is a stage with three sentinels and a quorum of 2. S2 is on the primary's machine, and S3 on a replica's.
 type trio struct {
 	*stage
@@ -24,7 +32,7 @@ func newTrio(t *testing.T) *trio {
 	e.setQuorum("2")
 	for n := 2; n <= 3; n++ {
 		e.live[sentinelAt(n)] = "PONG"
-		e.tell(outlook.Readiness{Disk: outlook.DiskWorks}, n)
+		e.tell(well, n)
 		e.step(HelloHeard{Payload: fmt.Sprintf("10.0.0.%d,26379,S%d,0,m,10.0.0.1,6379,0", n-1, n)})
 		e.other([]string{fmt.Sprint("S", n), "watch", "m"})
 	}
@@ -69,9 +77,9 @@ func (e *trio) check() Quorum {
 }
 
 func TestOnlySentinelsThatCanActAreCounted(t *testing.T) {
-	readOnly := outlook.Readiness{Disk: outlook.DiskFailed, DiskError: "read-only"}
-	tilted := outlook.Readiness{Disk: outlook.DiskWorks, Mute: "it is in TILT mode"}
-	watching := func(w outlook.Watch) outlook.Readiness { return outlook.Readiness{Disk: outlook.DiskWorks, Usual: w} }
+	watching := func(w outlook.Watch) outlook.Readiness {
+		return outlook.Readiness{Condition: well.Condition, Usual: w}
+	}
 	blind := watching(outlook.Watch{Blind: true})
 	tell := func(r outlook.Readiness, sentinels ...int) func(*trio) {
 		return func(e *trio) { e.tell(r, sentinels...) }
@@ -107,7 +115,7 @@ func TestOnlySentinelsThatCanActAreCounted(t *testing.T) {
 	}{
 		"all is well":            {func(*trio) {}, 3, "", "", false},
 		"older releases":         {tell(outlook.Readiness{}, 2, 3), 3, "", "", false},
-		"an endless probe":       {tell(outlook.Readiness{Disk: outlook.DiskProbing}, 3), 3, "", "", false},
+		"an endless probe":       {tell(probing, 3), 3, "", "", false},
 		"a read-only disk":       {tell(readOnly, 3), 2, "", "10.0.0.2:26379 is not counted", true},
 		"one beside the primary": {tell(readOnly, 2), 2, "", "(read-only)", false},
 		"two read-only disks":    {tell(readOnly, 2, 3), 1, "[no-majority]", "(read-only)", false},
@@ -140,7 +148,7 @@ func TestOnlySentinelsThatCanActAreCounted(t *testing.T) {
 
 func TestFaultsOfSentinelsShowAndEndWithoutACheck(t *testing.T) {
 	e := newTrio(t)
-	e.tell(outlook.Readiness{Disk: outlook.DiskFailed}, 3)
+	e.tell(readOnly, 3)
 	e.infos["disk"] = "EIO"
 	e.pass(12)
 	if why := e.field("failover-obstacle"); !strings.Contains(why, "[no-majority]") {
@@ -149,7 +157,7 @@ func TestFaultsOfSentinelsShowAndEndWithoutACheck(t *testing.T) {
 	if findings, _ := e.mon.Findings("m"); strings.Count(fmt.Sprint(findings), "{code sentinel-unfit}") != 2 {
 		t.Errorf("REHEARSE says %v", findings)
 	}
-	e.tell(outlook.Readiness{Disk: outlook.DiskWorks}, 3)
+	e.tell(well, 3)
 	e.pass(2)
 	if why := e.field("failover-obstacle"); why != "" {
 		t.Errorf("after the repair, the obstacle is %q", why)
@@ -165,5 +173,33 @@ func TestAFaultCostsTheSpareSentinelWhereMachinesAreUnknown(t *testing.T) {
 	e.other([]string{"S3", "unwatch", "m"})
 	if why := e.field("loss-obstacle"); !strings.Contains(why, "is lost with it") {
 		t.Errorf("with a fault: %q", why)
+	}
+}
+
+func TestSentinelsAreNotBlamedForDeadReplicas(t *testing.T) {
+	e := newTrio(t)
+	e.live[serverB], e.live[serverC] = "", ""
+	e.pass(2) // This sentinel has yet to find them down.
+	e.tell(outlook.Readiness{Condition: well.Condition, Usual: outlook.Watch{Blind: true}}, 2, 3)
+	if u := e.check(); u.Usable != 3 || !u.Group {
+		t.Errorf("%+v", u)
+	}
+}
+
+func TestAFaultIsPassedOnToASentinelThatIsCutOff(t *testing.T) {
+	third := newTrio(t)
+	third.tell(readOnly, 3)
+	third.check()
+
+	e := newTrio(t)
+	e.live[sentinelAt(3)] = ""
+	e.pass(6)
+	if u := e.check(); strings.Contains(u.Warnings, "machine-risk") {
+		t.Errorf("a member that the group hears does not count: %+v", u)
+	}
+	e.tell(*third.mon.Readiness(), 2)
+	e.pass(1)
+	if u := e.check(); !strings.Contains(u.Warnings, "machine-risk") || !strings.Contains(u.Warnings, "(read-only)") {
+		t.Errorf("its failed disk does not show: %+v", u)
 	}
 }

@@ -113,6 +113,9 @@ func (s *Sentinel) Genuine() bool {
 // Address returns where the sentinel is dialled.
 func (s *Sentinel) Address() ledger.Addr { return s.link.Addr }
 
+// Tells reports whether the sentinel is in direct contact, so that its Readiness is kept up to date.
+func (s *Sentinel) Tells() bool { return s.peers[0].Current(s.link.LastPong) }
+
 // Users returns the number of watched primaries that share the connection to this sentinel.
 func (s *Sentinel) Users() int { return len(s.peers) }
 
@@ -168,8 +171,6 @@ func (p *Peer) AskStatus() {
 		p.Zone = excerpt(fields["availability-zone"])
 		p.Expiry, p.Reach = told.Expiry, told.Reach
 		p.Readiness, p.StatusHeard = outlook.ParseReadiness(fields["readiness"]), p.Fleet.Now
-		p.Readiness.Mute = excerpt(p.Readiness.Mute)
-		p.Readiness.DiskError = p.Readiness.DiskError[:min(len(p.Readiness.DiskError), troubleBytesMax)]
 		if fields["outlook"] != "" {
 			p.refreshAt = p.Fleet.Now + p.Fleet.Timings.InfoPeriod
 		}

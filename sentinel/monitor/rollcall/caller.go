@@ -79,8 +79,33 @@ func (c *Caller) lasts(g env.Gap) bool {
 // ProbeDisk begins a probe of this sentinel's disk, unless there has just been one.
 func (c *Caller) ProbeDisk() { c.disk.probe(probeRest) }
 
-// Readiness returns this sentinel's report about itself, without its primaries.
-func (c *Caller) Readiness() (r outlook.Readiness) {
+// Readiness returns this sentinel's report, without its primaries.
+func (c *Caller) Readiness() outlook.Readiness {
+	r := outlook.Readiness{Condition: c.condition(), Faulty: map[string]outlook.Condition{}}
+	for _, id := range c.world.Standing.Members {
+		s := c.world.Sentinels[id]
+		if s != nil && s.Tells() && (s.Readiness.Disk == outlook.DiskFailed || s.Readiness.Mute != "") {
+			r.Faulty[id] = s.Readiness.Condition
+		}
+	}
+	return r
+}
+
+// conditionOf returns what another sentinel says of itself: to this one or, without direct contact, to a third.
+func (c *Caller) conditionOf(id string) (none outlook.Condition) {
+	if s := c.world.Sentinels[id]; s != nil && s.Tells() {
+		return s.Readiness.Condition
+	}
+	for _, member := range c.world.Standing.Members {
+		if third := c.world.Sentinels[member]; third != nil && third.Tells() && third.Readiness.Faulty[id] != none {
+			return third.Readiness.Faulty[id]
+		}
+	}
+	return none
+}
+
+// condition returns this sentinel's own condition.
+func (c *Caller) condition() (r outlook.Condition) {
 	r.Disk, r.DiskError = c.disk.state()
 	switch s := &c.world.Standing; {
 	case s.Halted:

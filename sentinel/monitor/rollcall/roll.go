@@ -28,7 +28,7 @@ type Roll struct {
 
 	// sentinels is the result of the last take. It is reused, so that checking a healthy fleet allocates nothing.
 	sentinels []sentinel
-	// blindAt is when this sentinel last found all replicas down.
+	// blindAt is when this sentinel last had no replica that answers.
 	blindAt time.Duration
 }
 
@@ -38,7 +38,7 @@ type sentinel struct {
 	// peer is nil for this sentinel, and for a member that is not known to watch the primary.
 	peer *observe.Peer
 
-	readiness outlook.Readiness
+	condition outlook.Condition
 	watch     outlook.Watch
 	// answers is set if stock Sentinel would count it.
 	answers bool
@@ -52,8 +52,8 @@ type sentinel struct {
 	lost bool
 }
 
-func (s *sentinel) stores() bool  { return s.readiness.Disk != outlook.DiskFailed }
-func (s *sentinel) watches() bool { return !s.absent && s.readiness.Mute == "" }
+func (s *sentinel) stores() bool  { return s.condition.Disk != outlook.DiskFailed }
+func (s *sentinel) watches() bool { return !s.absent && s.condition.Mute == "" }
 
 // New makes the roll of the fleet f.
 func New(c *Caller, f *observe.Fleet, o *outside.Outsiders) *Roll {
@@ -67,17 +67,33 @@ func (r *Roll) Call(then func()) { r.caller.Call(r.fleet, then) }
 func (r *Roll) Watch() outlook.Watch {
 	f := r.fleet
 	isUp := func(s *observe.Server) bool { return !s.Hidden && !s.Down() }
-	isDown := func(s *observe.Server) bool { return !s.Hidden && s.Down() }
 	return outlook.Watch{
 		Quorum: f.Config.Quorum, DownAfterMs: f.Config.DownAfter.Milliseconds(),
 		Blind: slices.ContainsFunc(f.Replicas, isDown) && !slices.ContainsFunc(f.Replicas, isUp),
 	}
 }
 
+func isDown(s *observe.Server) bool { return !s.Hidden && s.Down() }
+
+func isPrompt(s *observe.Server) bool {
+	return !s.Hidden && !s.Down() && s.Answers() && s.Silence() < callWait
+}
+
+// hadReplicaAt reports whether a sentinel should have reached some replica at the time t, because this one has for a
+// while. If none answers here either, the fault is not the other sentinel's.
+func (r *Roll) hadReplicaAt(t time.Duration) bool {
+	f := r.fleet
+	spread := 3 * f.Timings.PingPeriod
+	if slices.ContainsFunc(f.Replicas, isDown) {
+		spread += f.Timings.InfoPeriod // The one that answers may be new, and others learn of it by INFO.
+	}
+	return t > r.blindAt+spread && slices.ContainsFunc(f.Replicas, isPrompt)
+}
+
 // Update keeps the times that tell a lasting fault from a change that is still spreading. It is called every second.
 func (r *Roll) Update() {
 	f := r.fleet
-	if r.Watch().Blind || len(f.Replicas) == 0 {
+	if !slices.ContainsFunc(f.Replicas, isPrompt) {
 		r.blindAt = f.Now
 	}
 	for _, p := range f.Peers {
@@ -101,7 +117,7 @@ func (r *Roll) Update() {
 func (r *Roll) take() []sentinel {
 	f := r.fleet
 	r.sentinels = append(r.sentinels[:0], sentinel{
-		id: f.ID, readiness: r.caller.Readiness(), watch: outlook.Watch{Quorum: f.Config.Quorum},
+		id: f.ID, condition: r.caller.condition(), watch: outlook.Watch{Quorum: f.Config.Quorum},
 		answers: true, member: true, heard: true, listed: true,
 	})
 	witnesses := r.outsiders.Witnesses()
@@ -114,11 +130,9 @@ func (r *Roll) take() []sentinel {
 		if id == f.ID || f.Peer(id) != nil {
 			continue
 		}
-		s := sentinel{id: id, member: true, heard: !slices.Contains(f.Standing.Silent, id)}
-		if known := f.Sentinels[id]; known != nil {
-			s.readiness = known.Readiness
-		}
-		r.sentinels = append(r.sentinels, s)
+		r.sentinels = append(r.sentinels, sentinel{
+			id: id, condition: r.caller.conditionOf(id), member: true, heard: !slices.Contains(f.Standing.Silent, id),
+		})
 	}
 	return r.sentinels
 }
@@ -126,16 +140,15 @@ func (r *Roll) take() []sentinel {
 func (r *Roll) describe(p *observe.Peer) sentinel {
 	f := r.fleet
 	s := sentinel{
-		id: p.ID, peer: p, readiness: p.Readiness, watch: p.Readiness.Of(f.Name), answers: !p.Down(), member: p.Member(),
+		id: p.ID, peer: p, condition: r.caller.conditionOf(p.ID), watch: p.Readiness.Of(f.Name),
+		answers: !p.Down(), member: p.Member(),
 	}
 	s.heard = s.member && !slices.Contains(f.Standing.Silent, p.ID)
 	s.watch.Quorum = cmp.Or(s.watch.Quorum, f.Config.Quorum)
-	// A replica that this sentinel has just found may be unknown to another until its next INFO.
-	s.watch.Blind = s.watch.Blind && p.StatusHeard > r.blindAt+f.Timings.InfoPeriod+2*f.Timings.PingPeriod &&
-		!r.Watch().Blind
+	s.watch.Blind = s.watch.Blind && p.Answers() && r.hadReplicaAt(p.StatusHeard)
 	if f.Agreed != nil {
 		registered := f.Agreed.Watches(p.ID)
-		s.listed = registered && f.InContact(p.ID) == 1
+		s.listed = registered && (s.heard || f.InContact(p.ID) == 1)
 		s.absent = !registered && p.RegisterBy != 0 && p.RegisterBy <= f.Now
 	}
 	return s
@@ -145,11 +158,11 @@ func (r *Roll) describe(p *observe.Peer) sentinel {
 func (s *sentinel) fault() (cause, remedy string) {
 	switch {
 	case !s.stores():
-		return "it cannot write its log (" + s.readiness.DiskError + ")", "see its log, and the disk of its .quorum folder"
+		return "it cannot write its log (" + s.condition.DiskError + ")", "see its log, and the disk of its .quorum folder"
 	case s.absent:
 		return "it does not monitor this primary", "send it SENTINEL MONITOR, or forget it by SENTINEL RESET on the others"
-	case s.readiness.Mute != "":
-		return s.readiness.Mute, "if that lasts, look for a CPU limit, swapping or a paused machine"
+	case s.condition.Mute != "":
+		return s.condition.Mute, "if that lasts, look for a CPU limit, swapping or a paused machine"
 	case s.watch.Blind:
 		return "it reaches no replica", "check its network and its auth-pass"
 	}
@@ -164,7 +177,7 @@ func (s *sentinel) isFit() bool {
 // delay returns why s would do its part much later than it should, or "".
 func (r *Roll) delay(s *sentinel) string {
 	switch {
-	case s.readiness.Disk == outlook.DiskLate:
+	case s.condition.Disk == outlook.DiskLate:
 		return "a write to its disk has not ended"
 	case s.watch.DownAfterMs > (2*r.fleet.Config.DownAfter + downAfterSlack).Milliseconds():
 		return "its down-after-milliseconds is " + strconv.FormatInt(s.watch.DownAfterMs, 10)
