@@ -4,6 +4,7 @@ import (
 	"valkey/frontend/outlook"
 	"valkey/frontend/shell"
 	"valkey/internal/clock"
+	"valkey/server/commands/replication"
 	"valkey/server/engine/state"
 )
 
@@ -14,6 +15,7 @@ const memoryLimitMs = 10_000
 // The engine lock guards it.
 type forecaster struct {
 	s           *Server
+	rehearsals  *replication.Rehearsals
 	memoryBytes int
 	readAgainMs clock.Instant
 }
@@ -31,6 +33,8 @@ func (f *forecaster) Outlook() outlook.Outlook {
 		Missed:   f.s.engine.History.Incomplete() && c.ReplicaPriority > 0,
 		Restored: f.s.uploads.BeganHistory(),
 		Relapses: f.s.replica.Relapses(), Unlogged: f.s.replica.Unlogged(),
+		DiskHangs:   f.rehearsals.DiskHangs(f.s.engine.Now()),
+		IgnoresDisk: c.ReplicaIgnoreDiskWriteErrors,
 	}
 	if c.MinReplicasMaxLag > 0 {
 		o.MinReplicas = c.MinReplicasToWrite

@@ -179,9 +179,10 @@ func New(o Options) (*Server, error) {
 	}
 	s.watchConfig()
 	s.watchTLS()
-	engine.Register[info.Forecaster](s.engine, &forecaster{s: s})
+	rehearsals := new(replication.Rehearsals)
+	engine.Register[info.Forecaster](s.engine, &forecaster{s: s, rehearsals: rehearsals})
 	engine.Register[replication.Liveness](s.engine, &liveness{s: s})
-	engine.Register[*replication.Rehearsals](s.engine, new(replication.Rehearsals))
+	engine.Register[*replication.Rehearsals](s.engine, rehearsals)
 	if err := s.openCluster(); err != nil {
 		return nil, err
 	}

@@ -49,6 +49,10 @@ type Outlook struct {
 	Relapses bool
 	// Unlogged says that a replica acknowledges no write in strict mode, because it has yet to write its AOF.
 	Unlogged bool
+	// DiskHangs says that a sync of the configuration file does not end, so that a change of role would not either.
+	DiskHangs bool
+	// IgnoresDisk says that a replica goes on replicating in spite of DiskError, and does not exit.
+	IgnoresDisk bool
 
 	Settings Settings
 	// Reach says which servers the reporter can open new connections to. Only sentinels report it.
@@ -96,6 +100,12 @@ func (o Outlook) String() string {
 	if o.Unlogged {
 		text += ",unlogged=true"
 	}
+	if o.DiskHangs {
+		text += ",disk_hangs=true"
+	}
+	if o.IgnoresDisk {
+		text += ",ignores_disk=true"
+	}
 	if o.FsyncLowerMs != 0 || o.FsyncUpperMs != 0 {
 		text += fmt.Sprintf(",fsync_lower_ms=%d,fsync_upper_ms=%d", o.FsyncLowerMs, o.FsyncUpperMs)
 	}
@@ -136,6 +146,10 @@ func Parse(text string) (o Outlook) {
 			o.Relapses = on
 		case "unlogged":
 			o.Unlogged = on
+		case "disk_hangs":
+			o.DiskHangs = on
+		case "ignores_disk":
+			o.IgnoresDisk = on
 		case "fsync_lower_ms":
 			o.FsyncLowerMs = n
 		case "fsync_upper_ms":

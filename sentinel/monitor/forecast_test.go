@@ -48,6 +48,8 @@ func TestForecast(t *testing.T) {
 		"stock's minimum": {first: "min_slaves_good_slaves:0", second: "role:master master_replid:x", warning: "needs 1"},
 		"a failing disk":  {first: tells + "refusal=MISCONF", warning: "[would-refuse-writes]"},
 		"failing disks":   {first: tells + "refusal=MISCONF", second: tells + "refusal=MISCONF", fails: true},
+		"a hanging disk":  {first: tells + "disk_hangs=true", warning: "with its disk hanging"},
+		"hanging disks":   {first: tells + "disk_hangs=true", second: tells + "disk_hangs=true", fails: true},
 		"all are full":    {primary: tells + "refusal=OOM", first: tells + "refusal=OOM", second: tells + "refusal=OOM"},
 		"a slow disk":     {primary: fsyncs(200, 210), first: fsyncs(1, 2), warning: "of 10.0.0.2:6379; check its disk"},
 		"slow disks":      {primary: fsyncs(200, 210), first: fsyncs(1, 60), second: fsyncs(190, 200)},

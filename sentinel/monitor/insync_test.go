@@ -84,6 +84,18 @@ func TestAReplicaThatFailsItsPingsIsNamed(t *testing.T) {
 	}
 }
 
+func TestAReplicaWithAFailedDiskCountsOnlyIfItKeepsRunning(t *testing.T) {
+	for told, counts := range map[string]bool{"refusal=MISCONF": false, "refusal=MISCONF,ignores_disk=true": true} {
+		const tells = "\r\nfailover_outlook:"
+		e := replicating(t, 0, script{serverA: tells + "min_replicas=1", serverC: tells + told})
+		e.live[serverC] = "-MISCONF Errors writing to the AOF file"
+		e.advance(8 * time.Second)
+		if why := e.field("loss-obstacle"); (why == "") != counts {
+			t.Errorf("with %s: %q", told, why)
+		}
+	}
+}
+
 func TestThePrimaryCountsAReplicaOnlyWhileItReconnects(t *testing.T) {
 	for state, counts := range map[string]bool{reconnecting: true, unlinked: false} {
 		if why := replicating(t, 1, script{serverC: state}).field("loss-obstacle"); (why == "") != counts {

@@ -202,7 +202,7 @@ var (
 	RehearsalFailed = declare(warns, "rehearsal-failed", "a failover may need a connection or a command that fails: "+
 		"<connections and errors>", runCheck)
 	WouldRefuseWrites = declare(blocks, "would-refuse-writes", "once promoted, <replica> would refuse writes with <error>",
-		"repair its disk for MISCONF, and raise its maxmemory for OOM")
+		"raise its maxmemory for OOM, and otherwise repair its disk")
 	OutOfSync = declare(warns, "out-of-sync", "a replica answers, but is not in sync: <replicas and causes>",
 		"unless a long full sync is under way, its log and the primary's have the error")
 	NeededReplica = declare(warns, "needed-replica", "the primary would refuse writes: <directive> is <n>, and <m> "+

@@ -92,7 +92,7 @@ var serverBreakages = []*breakage{
 	},
 	{
 		name: "server-disk-hangs", apply: onEach(serverOf, hangDisk),
-		scopes: anyReplicas, needs: needsStrace, noticedWithin: askAfter,
+		scopes: anyReplicas, needs: needsStrace, noticedWithin: hangNoticed,
 	},
 	{name: "server-down", apply: onEach(serverOf, kill), scopes: anyReplicas},
 }

@@ -8,8 +8,12 @@ import (
 	"time"
 )
 
-// hangTime outlasts every trial.
-const hangTime = 5 * time.Minute
+const (
+	// hangTime outlasts every trial.
+	hangTime = 5 * time.Minute
+	// hangNoticed exceeds the ten seconds after which, by the manual, a slow write has failed.
+	hangNoticed = 12 * time.Second
+)
 
 var (
 	giveServersDisks   = onEach(serverOf, giveServerDisk)

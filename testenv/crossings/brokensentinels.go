@@ -33,7 +33,7 @@ var sentinelBreakages = []*breakage{
 	},
 	{
 		name: "sentinel-disk-hangs", apply: impairing(onEach(sentinelOf, hangDisk)),
-		scopes: anySentinels, needs: needsStrace, noticedWithin: askAfter,
+		scopes: anySentinels, needs: needsStrace, noticedWithin: hangNoticed,
 	},
 	{name: "link-cut", apply: onLinks(dropBothWays), scopes: anyLinks, noticedWithin: askAfter},
 	{name: "link-one-way", apply: onLinks(dropOneWay), scopes: anyLinks, noticedWithin: askAfter},

@@ -139,7 +139,7 @@ func (o *Owner) list() {
 		s.SeenSince = c.StateSince
 		s.AskedAt = c.ReportAsked
 		s.Loading = c.Informed() && c.Loading
-		s.Gone = c.Gone()
+		s.Gone = c.Gone() && !c.OutlastsDisk()
 		s.KeepsData = c.KeepsData || hasWhatWasLost(c, f.Current())
 		if c.Lineage != classify.None {
 			s.Generation = len(o.survey.Histories) - c.Lineage

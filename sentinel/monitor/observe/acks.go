@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"valkey/frontend/outlook"
 	"valkey/sentinel/ledger"
 )
 
@@ -65,4 +66,10 @@ func (s *Server) CouldResumeFrom(source *Server) bool {
 	hasPosition := s.Role == RoleReplica && !s.Loading && s.Offset != 1 // INFO shows 1 if there is none.
 	precedesFork := s.ReplID == source.ReplID2 && int64(s.Offset) < source.ForkOffset
 	return hasPosition && (s.ReplID == source.ReplID || precedesFork) && s.Offset+1 >= source.backlogStart
+}
+
+// OutlastsDisk reports whether the replica s refuses PING for its failed disk, but runs and goes on replicating.
+func (s *Server) OutlastsDisk() bool {
+	refusesPing := s.Up() && s.LastPong > s.LastGood && s.Fleet.Now-s.LastPong <= contactFresh*s.Fleet.Timings.PingPeriod
+	return refusesPing && s.Role == RoleReplica && s.Profile.Refusal == outlook.DiskError && s.Profile.IgnoresDisk
 }

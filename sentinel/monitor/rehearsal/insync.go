@@ -28,6 +28,8 @@ func (r *Rehearsal) whyNotInSync(s, leader *observe.Server) string {
 		return ""
 	case fault != "":
 		return fault
+	case s.Profile.DiskHangs && !leader.IsPrimary():
+		return "has a disk that hangs"
 	case s.Streams(), r.owner.IsSound(s), mayConnect && s.CouldResumeFrom(leader):
 		return ""
 	case s.Role != observe.RoleReplica:
@@ -40,6 +42,12 @@ func (r *Rehearsal) whyNotInSync(s, leader *observe.Server) string {
 		return "is not linked to the primary"
 	}
 	return "has not completed the full sync that it needs"
+}
+
+// followsWhileDown reports whether s would be a replica of leader although a failed disk has it marked down. It keeps
+// its link to the primary, and an in-sync replica is told to follow a successor whatever it answers to PING.
+func (r *Rehearsal) followsWhileDown(s, leader *observe.Server) bool {
+	return s.OutlastsDisk() && (leader.IsPrimary() || r.owner.IsSound(s))
 }
 
 // replicationFault returns what would keep s out of sync under any primary, however well its link looks; "" if nothing.

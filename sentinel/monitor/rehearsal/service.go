@@ -66,9 +66,12 @@ func (r *Rehearsal) PassedOver(candidate *observe.Server) (none warning.Warning)
 }
 
 // refusesWrites warns if candidate would refuse writes as the primary, for a disk error or for lack of memory. It
-// ignores a problem that the current primary has too, since a failover then makes nothing worse.
+// ignores an error that the current primary has too, since a failover then makes nothing worse.
 func (r *Rehearsal) refusesWrites(candidate *observe.Server) (none warning.Warning) {
 	own, primary := &candidate.Profile, &r.fleet.Primary.Profile
+	if own.DiskHangs {
+		return warning.WouldRefuseWrites.With(name(candidate), "its disk hanging")
+	}
 	hasLessMemory := primary.Maxmemory == 0 || own.Maxmemory < primary.Maxmemory
 	if own.Refusal == "" || own.Refusal == primary.Refusal || own.Refusal == outlook.OutOfMemory && !hasLessMemory {
 		return none
@@ -146,7 +149,7 @@ func (r *Rehearsal) followers(
 		switch gap, why := r.followingGap(s, leader), r.whyNotInSync(s.Server, leader); {
 		case s.Stranger:
 			t.omit(s, "is not known to have this fleet's data")
-		case !takesPart(s):
+		case !takesPart(s) && !r.followsWhileDown(s.Server, leader):
 			t.omit(s, "gives no valid reply")
 		case gap.certain() && admits(s.Server):
 			t.gaps = append(t.gaps, gap)

@@ -8,6 +8,8 @@ import (
 	"valkey/frontend/acl"
 	"valkey/frontend/outlook"
 	"valkey/frontend/session"
+	"valkey/internal/clock"
+	"valkey/internal/vfs"
 	"valkey/server/engine"
 	"valkey/server/peer"
 )
@@ -18,7 +20,13 @@ const rehearsalsMax = 32
 // Rehearsals holds the rehearsals in progress, oldest first. In a rehearsal, a sentinel orders this server to test the
 // connections that it would need as a replica after a failover. Package outlook describes the messages. The engine lock
 // guards the list.
-type Rehearsals struct{ open []*rehearsal }
+type Rehearsals struct {
+	open []*rehearsal
+	file fileProbe
+}
+
+// DiskHangs reports whether a rehearsal has shown that the server could not store a new role.
+func (all *Rehearsals) DiskHangs(now clock.Instant) bool { return all.file.hangs(now) }
 
 // rehearsal is one sentinel's request that this server test its connections to other servers. It is kept until all of
 // its results have been fetched.
@@ -45,6 +53,7 @@ func rehearse(c *engine.Call, word string) error {
 		if len(all.open) == rehearsalsMax {
 			all.end(0)
 		}
+		all.file.begin(vfs.OS{}, c.Config.File, c.Server.Now())
 		i = len(all.open)
 		all.open = append(all.open, beginRehearsal(c, word, addresses))
 	}
