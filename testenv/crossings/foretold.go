@@ -72,6 +72,12 @@ func breakAndCompare(t *trial) error {
 	if !t.first.isPrimary() {
 		return errors.New("the primary has changed before the kill")
 	}
+	// A failing check speaks of the primary's process, so that is what tests it. The loss of the machine can be milder:
+	// it may take away a sentinel that would find the successor down.
+	if s.loss == primaryMachine && !slices.ContainsFunc(forecasts, func(f forecast) bool { return !f.fails }) {
+		s.loss = primaryProcess
+		t.outcome = s.String()
+	}
 	lost, err := t.lose(s.loss)
 	if err != nil {
 		return err
