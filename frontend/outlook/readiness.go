@@ -27,6 +27,8 @@ type Condition struct {
 	DiskError string `json:"disk_error,omitempty"`
 	// Mute says why the sentinel would report no primary down; "" if it would.
 	Mute string `json:"mute,omitempty"`
+	// Stalls says that the sentinel has lately entered TILT mode several times.
+	Stalls bool `json:"stalls,omitempty"`
 }
 
 // textMax limits the texts of a Condition, in bytes.

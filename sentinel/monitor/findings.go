@@ -2,6 +2,7 @@ package monitor
 
 import (
 	"cmp"
+	"slices"
 
 	"valkey/frontend/outlook"
 	"valkey/sentinel/monitor/observe"
@@ -33,6 +34,13 @@ type finding struct {
 func (w *watch) findings() (records [][]Field) {
 	f, r := w.fleet, w.rehearsal
 	add := func(x finding) { records = append(records, x.record()) }
+	// The records of each server are consecutive, and those about the whole fleet go with the primary's.
+	for _, fault := range slices.Concat(w.diagnosis.roll.Faults(), w.diagnosis.roll.Delays()) {
+		add(finding{check: "group", server: f.Primary, problem: fault})
+	}
+	if fault := r.OutOfSync(); fault.Found() {
+		add(finding{check: "sync", server: f.Primary, problem: fault})
+	}
 	targets := r.Targets()
 	for s := range f.Visible {
 		add(w.visitFinding(s))
@@ -55,9 +63,6 @@ func (w *watch) findings() (records [][]Field) {
 			}
 		}
 		add(w.lossFinding(s))
-	}
-	for _, fault := range w.diagnosis.roll.Faults() {
-		add(finding{check: "group", server: f.Primary, problem: fault})
 	}
 	return records
 }

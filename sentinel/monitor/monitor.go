@@ -78,6 +78,7 @@ func New(c Config, now time.Duration) *Monitor {
 func (m *Monitor) Step(ev Event, now time.Duration) []Action {
 	w, previous := m.world, m.world.Now
 	if w.Now = max(w.Now, now); m.deadline != 0 && w.Now-m.deadline > w.Timings.TiltTrigger {
+		m.caller.Stalled()
 		m.tilt.enter(w.Now - previous)
 	}
 	if m.deadline != 0 {

@@ -2,6 +2,7 @@ package monitor
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -102,6 +103,14 @@ func TestOnlySentinelsThatCanActAreCounted(t *testing.T) {
 		e.standing.Silent = []string{"S3"}
 		e.pass(1)
 	}
+	stall := func(times int) func(*trio) {
+		return func(e *trio) {
+			for range times {
+				e.now += 4 * time.Second
+				e.pass(2)
+			}
+		}
+	}
 	reportNeeded := func(e *trio) {
 		e.setQuorum("3")
 		e.tell(readOnly, 3)
@@ -125,11 +134,13 @@ func TestOnlySentinelsThatCanActAreCounted(t *testing.T) {
 		"a hanging write":        {hang(11), 2, "", "a write hangs", true},
 		"one in TILT":            {tell(tilted, 3), 2, "", "TILT", true},
 		"two in TILT":            {tell(tilted, 2, 3), 1, "[below-quorum]", "TILT", false},
+		"one stall":              {stall(1), 3, "", "", false},
+		"three stalls":           {stall(3), 3, "", "keeps being stalled", false},
 		"the name is removed":    {remove, 2, "", "does not monitor", true},
 		"a silent member":        {silence, 2, "", "[machine-risk]", true},
-		"a brief gap":            {cut("S1", "S3", 1), 3, "", "", false},
-		"a relay on the primary": {cut("S1", "S3", 2), 3, "", "does not hear sentinel 10.0.9.1", true},
-		"a relay elsewhere":      {cut("S2", "S3", 2), 3, "", "[sentinels-apart]", false},
+		"a brief gap":            {cut("S1", "S3", 2), 3, "", "", false},
+		"a relay on the primary": {cut("S1", "S3", 3), 3, "", "does not hear sentinel 10.0.9.1", true},
+		"a relay elsewhere":      {cut("S2", "S3", 3), 3, "", "[sentinels-apart]", false},
 		"one without replicas":   {tell(blind, 3), 2, "", "no replica", false},
 		"two without replicas":   {tell(blind, 2, 3), 1, "[no-new-links]", "no replica", false},
 		"a long down-after":      {tell(watching(outlook.Watch{DownAfterMs: 3600000}), 3), 3, "", "is 3600000", false},
@@ -156,6 +167,10 @@ func TestFaultsOfSentinelsShowAndEndWithoutACheck(t *testing.T) {
 	}
 	if findings, _ := e.mon.Findings("m"); strings.Count(fmt.Sprint(findings), "{code sentinel-unfit}") != 2 {
 		t.Errorf("REHEARSE says %v", findings)
+	}
+	findings, _ := e.mon.Findings("m")
+	if runs := slices.CompactFunc(findings, func(a, b []Field) bool { return a[1] == b[1] }); len(runs) != 3 {
+		t.Errorf("the records of a server are not consecutive: %v", runs)
 	}
 	e.tell(well, 3)
 	e.pass(2)
@@ -201,5 +216,34 @@ func TestAFaultIsPassedOnToASentinelThatIsCutOff(t *testing.T) {
 	e.pass(1)
 	if u := e.check(); !strings.Contains(u.Warnings, "machine-risk") || !strings.Contains(u.Warnings, "(read-only)") {
 		t.Errorf("its failed disk does not show: %+v", u)
+	}
+}
+
+func TestADyingSentinelIsNotTakenForAMissingLink(t *testing.T) {
+	e := newTrio(t)
+	const step = 100 * time.Millisecond
+	for silence := 2 * step; silence < 2*silentAfter; silence += step {
+		s := Standing{Formed: true, Leader: "S1", InContact: true, Group: "1"}
+		s.SetMembers([]Member{{"S1", true, 0, []string{"S3"}}, {"S2", true, 0, nil}, {"S3", true, silence, nil}})
+		e.step(s)
+		e.advance(step)
+		if all := e.field("warnings"); strings.Contains(all, "[sentinels-apart]") {
+			t.Fatalf("after %v: %s", silence, all)
+		}
+	}
+}
+
+func TestACheckDoesNotEndInTheMiddleOfAnElection(t *testing.T) {
+	e := newTrio(t)
+	e.tell(probing, 2)
+	e.quiet = nil
+	isAnswered := func() bool { return strings.Contains(strings.Join(e.out, "\n"), "answer: ") }
+	e.step(RehearseNow{Name: "m", IfStale: true})
+	e.step(Standing{Formed: true, Members: e.standing.Members})
+	e.advance(time.Second)
+	early := isAnswered()
+	e.step(e.standing)
+	if early || !isAnswered() {
+		t.Errorf("it is answered without a leader: %t, and with one: %t", early, isAnswered())
 	}
 }

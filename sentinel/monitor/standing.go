@@ -7,8 +7,13 @@ import (
 	"valkey/sentinel/monitor/env"
 )
 
-// silentAfter is how long a member may send nothing and still count. Members announce themselves every second.
-const silentAfter = 3 * time.Second
+// Members announce themselves every second.
+const (
+	// silentAfter is how long a member may send nothing and still count.
+	silentAfter = 3 * time.Second
+	// overdueAfter is the silence after which a member may have stopped, so that its links are not to blame.
+	overdueAfter = 3 * time.Second / 2
+)
 
 // Standing reports this sentinel's status in its group; see [env.Standing].
 type Standing env.Standing
@@ -29,20 +34,19 @@ type Member struct {
 // SetMembers records the group's members, and what they hear of each other. A sentinel that has lost its
 // log is listed twice until its former identity has left.
 func (s *Standing) SetMembers(members []Member) {
-	isHeard := func(id string) bool {
-		return slices.ContainsFunc(members, func(m Member) bool { return m.ID == id && m.Silent < silentAfter })
+	isHeard := func(id string, within time.Duration) bool {
+		return slices.ContainsFunc(members, func(m Member) bool { return m.ID == id && m.Silent < within })
 	}
 	for _, m := range members {
 		s.Members = append(s.Members, m.ID)
 		if !m.Voter {
 			s.Learners = append(s.Learners, m.ID)
 		}
-		if !isHeard(m.ID) {
+		if !isHeard(m.ID, silentAfter) {
 			s.Silent = append(s.Silent, m.ID)
-			continue
 		}
 		for _, id := range m.Unheard {
-			if id != m.ID && isHeard(id) {
+			if id != m.ID && isHeard(id, overdueAfter) && isHeard(m.ID, overdueAfter) {
 				s.Gaps = append(s.Gaps, env.Gap{From: id, To: m.ID})
 			}
 		}

@@ -39,7 +39,7 @@ var (
 		"repair the disks that the warnings name, and start the sentinels that are down")
 	SentinelUnfit = declare(warns, "sentinel-unfit", "<sentinel> is not counted: <cause>", "<remedy>")
 	SentinelLate  = declare(warns, "sentinel-late", "<sentinel> would delay a failover that needs it: <cause>",
-		"give all sentinels the same settings and a working disk")
+		"give all sentinels the same settings, enough CPU and a working disk")
 	SentinelsApart = declare(warns, "sentinels-apart", "sentinels depend on a third to reach each other: <links>",
 		"open the sentinels' port between all of them, in both directions")
 	DiskSlow = declare(warns, "disk-slow", "the disk of the .quorum folder is slow, which delays elections and "+

@@ -66,7 +66,7 @@ type Standing struct {
 	Learners []string
 	// Silent are the members that have not been heard for some seconds, not even through a relay.
 	Silent []string
-	// Gaps are the missing links between the members that are not silent.
+	// Gaps are the missing links between members that are running.
 	Gaps []Gap
 
 	// Zone is this sentinel's availability-zone.

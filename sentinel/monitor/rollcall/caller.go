@@ -26,10 +26,16 @@ const (
 	// callWait is how long a check waits for the other sentinels and for the disks. What they have said within as long a
 	// time before the check is fresh enough.
 	callWait = 300 * time.Millisecond
+	// electionWait is how long a check waits if the group loses its leader meanwhile. That leader's silence is what the
+	// check was waiting for, and it would otherwise answer in the middle of the election.
+	electionWait = 3 * time.Second / 2
 	// askAgain is the pause before a check asks a sentinel again whose disk probe was still running.
 	askAgain = 10 * time.Millisecond
 	// gapAfter is how long a member must miss another for that to count. A busy machine causes shorter gaps.
 	gapAfter = 3 * time.Second / 2
+	// A sentinel keeps stalling if it has entered TILT mode stallsMin times within stallsWithin.
+	stallsMin    = 3
+	stallsWithin = time.Minute
 )
 
 // Caller keeps the evidence about the sentinels fresh.
@@ -38,16 +44,20 @@ type Caller struct {
 	timer *env.Timer
 	disk  disk
 	// gapSince has the time since which the group has reported each of its gaps.
-	gapSince map[env.Gap]time.Duration
+	gapSince  map[env.Gap]time.Duration
+	updatedAt time.Duration
+	// stalls has the times of the last stalls, oldest first.
+	stalls [stallsMin]time.Duration
 	// calls are the checks that wait for evidence, oldest first.
 	calls []call
 }
 
 // call is a check that waits for fresh evidence.
 type call struct {
-	began time.Duration
-	peers []*observe.Peer
-	then  func()
+	began        time.Duration
+	wasInContact bool
+	peers        []*observe.Peer
+	then         func()
 }
 
 // NewCaller makes the Caller of one sentinel.
@@ -67,13 +77,21 @@ func (c *Caller) Update() {
 			c.gapSince[g] = c.world.Now
 		}
 	}
+	c.updatedAt = c.world.Now
 	c.disk.probe(probeEvery)
+	c.timer.Touch()
+}
+
+// Stalled records that this sentinel enters TILT mode.
+func (c *Caller) Stalled() {
+	copy(c.stalls[:], c.stalls[1:])
+	c.stalls[stallsMin-1] = c.world.Now
 }
 
 // lasts reports whether the group has had the gap g for long enough to believe it.
 func (c *Caller) lasts(g env.Gap) bool {
 	since := c.gapSince[g]
-	return since != 0 && c.world.Now-since >= gapAfter
+	return since != 0 && c.updatedAt-since >= gapAfter
 }
 
 // ProbeDisk begins a probe of this sentinel's disk, unless there has just been one.
@@ -107,6 +125,7 @@ func (c *Caller) conditionOf(id string) (none outlook.Condition) {
 // condition returns this sentinel's own condition.
 func (c *Caller) condition() (r outlook.Condition) {
 	r.Disk, r.DiskError = c.disk.state()
+	r.Stalls = c.stalls[0] != 0 && c.world.Now < c.stalls[0]+stallsWithin
 	switch s := &c.world.Standing; {
 	case s.Halted:
 		r.Disk, r.DiskError = outlook.DiskFailed, "it has entries of a newer version"
@@ -123,7 +142,7 @@ func (c *Caller) condition() (r outlook.Condition) {
 // Call has this sentinel and the others of f show their readiness. It runs then when they have, or after callWait.
 func (c *Caller) Call(f *observe.Fleet, then func()) {
 	c.ProbeDisk()
-	c.calls = append(c.calls, call{c.world.Now, slices.Clone(f.Peers), then})
+	c.calls = append(c.calls, call{c.world.Now, c.world.Standing.InContact, slices.Clone(f.Peers), then})
 	c.timer.Touch()
 }
 
@@ -136,6 +155,9 @@ func (c *Caller) answer() {
 			complete = c.hasHeard(p, waiting.began-callWait) && complete
 		}
 		if !complete && !c.timer.Due(waiting.began+callWait) {
+			return false
+		}
+		if waiting.wasInContact && !c.world.Standing.InContact && !c.timer.Due(waiting.began+electionWait) {
 			return false
 		}
 		waiting.then()

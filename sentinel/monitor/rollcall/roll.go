@@ -179,6 +179,8 @@ func (r *Roll) delay(s *sentinel) string {
 	switch {
 	case s.condition.Disk == outlook.DiskLate:
 		return "a write to its disk has not ended"
+	case s.condition.Stalls:
+		return "it keeps being stalled (TILT)"
 	case s.watch.DownAfterMs > (2*r.fleet.Config.DownAfter + downAfterSlack).Milliseconds():
 		return "its down-after-milliseconds is " + strconv.FormatInt(s.watch.DownAfterMs, 10)
 	}
