@@ -4,7 +4,6 @@ import (
 	"valkey/frontend/outlook"
 	"valkey/frontend/shell"
 	"valkey/internal/clock"
-	"valkey/server/commands/replication"
 	"valkey/server/engine/state"
 )
 
@@ -15,7 +14,7 @@ const memoryLimitMs = 10_000
 // The engine lock guards it.
 type forecaster struct {
 	s           *Server
-	rehearsals  *replication.Rehearsals
+	disks       diskProbe
 	memoryBytes int
 	readAgainMs clock.Instant
 }
@@ -33,7 +32,7 @@ func (f *forecaster) Outlook() outlook.Outlook {
 		Missed:   f.s.engine.History.Incomplete() && c.ReplicaPriority > 0,
 		Restored: f.s.uploads.BeganHistory(),
 		Relapses: f.s.replica.Relapses(), Unlogged: f.s.replica.Unlogged(),
-		DiskHangs:   f.rehearsals.DiskHangs(f.s.engine.Now()),
+		DiskHangs:   f.disks.hangs(f.s.engine.Now()),
 		IgnoresDisk: c.ReplicaIgnoreDiskWriteErrors,
 	}
 	if c.MinReplicasMaxLag > 0 {
@@ -42,14 +41,26 @@ func (f *forecaster) Outlook() outlook.Outlook {
 	if lower, upper, measured := f.s.storage.SyncDelays(); measured {
 		o.FsyncLowerMs, o.FsyncUpperMs = lower.Milliseconds(), upper.Milliseconds()+1
 	}
+	if f.disks.full.Load() || f.disks.readOnly.Load() {
+		f.probeDisks() // The next rehearsal may be minutes away, and a repair should show sooner.
+	}
 	return o
+}
+
+func (f *forecaster) probeDisks() {
+	c := f.s.config
+	configFile, aofFolder := c.File, ""
+	if c.Appendonly {
+		aofFolder = shell.PathInDir(c, c.Appenddirname)
+	}
+	f.disks.begin(f.s.engine.Now(), func() error { return tryDisks(configFile, aofFolder) })
 }
 
 // refusal returns why the server would refuse writes as a primary, whatever its replicas do, or "" if it would accept
 // them.
 func (f *forecaster) refusal() string {
 	switch e, limit := f.s.engine, f.s.config.Maxmemory; {
-	case e.States.Any(state.Disk):
+	case e.States.Any(state.Disk), f.disks.readOnly.Load(), f.disks.full.Load() && !f.s.storage.CouldMakeRoom():
 		return outlook.DiskError
 	case limit > 0 && e.Memory.Used() > limit && e.Evictor.Unevictable() > limit:
 		return outlook.OutOfMemory

@@ -179,10 +179,10 @@ func New(o Options) (*Server, error) {
 	}
 	s.watchConfig()
 	s.watchTLS()
-	rehearsals := new(replication.Rehearsals)
-	engine.Register[info.Forecaster](s.engine, &forecaster{s: s, rehearsals: rehearsals})
+	forecasts := &forecaster{s: s}
+	engine.Register[info.Forecaster](s.engine, forecasts)
 	engine.Register[replication.Liveness](s.engine, &liveness{s: s})
-	engine.Register[*replication.Rehearsals](s.engine, rehearsals)
+	engine.Register[*replication.Rehearsals](s.engine, &replication.Rehearsals{ProbeDisks: forecasts.probeDisks})
 	if err := s.openCluster(); err != nil {
 		return nil, err
 	}

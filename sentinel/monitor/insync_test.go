@@ -53,6 +53,7 @@ func TestOnlyAReplicaThatIsInSyncOrCouldResumeCounts(t *testing.T) {
 		"no position":          {script{serverB: wholeBacklog, serverC: unlinked + noPosition}, false, needsCopy},
 		"loading":              {script{serverC: unlinked + "\r\nloading:1"}, false, needsCopy},
 		"a missing module":     {script{serverC: unlinked + noPosition + "\r\nreplica_copy_needs:x"}, false, "has refused"},
+		"an idle, full disk":   {script{serverC: tells + "refusal=MISCONF"}, false, "cannot write to its disk"},
 		"linked between syncs": {script{serverC: tells + "relapses=true"}, false, "needs one full sync after another"},
 		"no AOF":               {script{serverC: tells + "unlogged=true"}, false, "acknowledges nothing"},
 		"stuck": {

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"time"
 
+	"valkey/frontend/outlook"
 	"valkey/sentinel/monitor/observe"
 	"valkey/sentinel/warning"
 )
@@ -23,6 +24,7 @@ const (
 func (r *Rehearsal) whyNotInSync(s, leader *observe.Server) string {
 	// A replica that stays away from the primary has shown that it cannot resume there.
 	mayConnect := !leader.IsPrimary() || !s.NeverLinked && s.LinkDown != 0 && s.LinkDown <= reconnectMax
+	wouldExit := s.Profile.Refusal == outlook.DiskError && !s.Profile.IgnoresDisk // It does at the next write.
 	switch fault := replicationFault(s); {
 	case s.IsPrimary():
 		return ""
@@ -30,6 +32,8 @@ func (r *Rehearsal) whyNotInSync(s, leader *observe.Server) string {
 		return fault
 	case s.Profile.DiskHangs && !leader.IsPrimary():
 		return "has a disk that hangs"
+	case wouldExit:
+		return "cannot write to its disk"
 	case s.Streams(), r.owner.IsSound(s), mayConnect && s.CouldResumeFrom(leader):
 		return ""
 	case s.Role != observe.RoleReplica:

@@ -8,8 +8,6 @@ import (
 	"valkey/frontend/acl"
 	"valkey/frontend/outlook"
 	"valkey/frontend/session"
-	"valkey/internal/clock"
-	"valkey/internal/vfs"
 	"valkey/server/engine"
 	"valkey/server/peer"
 )
@@ -21,12 +19,11 @@ const rehearsalsMax = 32
 // connections that it would need as a replica after a failover. Package outlook describes the messages. The engine lock
 // guards the list.
 type Rehearsals struct {
-	open []*rehearsal
-	file fileProbe
-}
+	// ProbeDisks is called when a rehearsal begins, and must not block.
+	ProbeDisks func()
 
-// DiskHangs reports whether a rehearsal has shown that the server could not store a new role.
-func (all *Rehearsals) DiskHangs(now clock.Instant) bool { return all.file.hangs(now) }
+	open []*rehearsal
+}
 
 // rehearsal is one sentinel's request that this server test its connections to other servers. It is kept until all of
 // its results have been fetched.
@@ -53,7 +50,7 @@ func rehearse(c *engine.Call, word string) error {
 		if len(all.open) == rehearsalsMax {
 			all.end(0)
 		}
-		all.file.begin(vfs.OS{}, c.Config.File, c.Server.Now())
+		all.ProbeDisks()
 		i = len(all.open)
 		all.open = append(all.open, beginRehearsal(c, word, addresses))
 	}
