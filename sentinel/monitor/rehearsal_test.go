@@ -330,3 +330,27 @@ func TestAHangUpIsExplainedAtOnce(t *testing.T) {
 		t.Errorf("the obstacle is %q, and the warnings are %q", why, e.field("warnings"))
 	}
 }
+
+func TestACheckSeesWhatHasJustChanged(t *testing.T) {
+	ask := func(e *stage) { e.step(RehearseNow{Name: "m", IfStale: true}) }
+	change := func(e *stage) { e.infos[serverB] += ",refusal=MISCONF" }
+	hang := func(e *stage) { e.infos["visit "+serverC] = "hang" }
+	routine := func(e *stage) {
+		e.mon.watches["m"].rehearsal.Outdate()
+		e.advance(200 * time.Millisecond)
+	}
+	for name, steps := range map[string][]func(*stage){
+		"after a routine round":        {routine, change, ask},
+		"during one":                   {hang, routine, change, ask},
+		"through the round of its own": {ask, change},
+	} {
+		e := rehearsing(t, 0, nil)
+		for _, step := range steps {
+			step(e)
+		}
+		e.advance(questionWaitMax)
+		if got := e.field("warnings"); !strings.Contains(got, "[would-refuse-writes]") {
+			t.Errorf("%s: %q", name, got)
+		}
+	}
+}

@@ -110,6 +110,8 @@ type round struct {
 	// visiting counts this sentinel's test connections to servers that have no result yet.
 	visiting int
 	reason   reason
+	// infoAsked is the time from which the round needs each server's INFO; 0 if it needs none.
+	infoAsked time.Duration
 }
 
 // waiter is a pending call of Await or Ask. It waits for a round of connection tests that began no earlier than the
@@ -219,11 +221,15 @@ func (r *Rehearsal) Answer() {
 func (r *Rehearsal) Ask(limit time.Duration, then func()) {
 	f, p := r.fleet, r.pacer
 	isRecent := func(t time.Duration) bool { return t != 0 && f.Now < t+recent }
-	if isRecent(r.began) || isRecent(p.askedAt) || f.Failover() != nil || f.Primary.Down() {
+	hasRecentInfo := isRecent(r.began) && r.reason != routine
+	if hasRecentInfo || isRecent(p.askedAt) || f.Failover() != nil || f.Primary.Down() {
 		then()
 		return
 	}
 	p.askedAt = f.Now
+	if r.running != nil {
+		r.askForInfo() // That round may outlast the limit.
+	}
 	r.await(question, limit, then)
 }
 
@@ -257,12 +263,20 @@ func (r *Rehearsal) begin(why reason) {
 			now.visiting--
 			f.Timer.Touch()
 		})
-		if why != routine {
-			s.InfoSent = 0
-			f.Timer.Touch()
-		}
+	}
+	if why != routine {
+		r.askForInfo()
 	}
 	r.advance()
+}
+
+// askForInfo makes the running round wait for a new INFO from each of its servers.
+func (r *Rehearsal) askForInfo() {
+	r.running.infoAsked = r.fleet.Now
+	for _, s := range r.running.cast {
+		s.InfoSent = 0
+	}
+	r.fleet.Timer.Touch()
 }
 
 // cast lists the servers that a round of connection tests would connect to now.
@@ -301,11 +315,15 @@ func (r *Rehearsal) advance() {
 	if now == nil {
 		return
 	}
+	wasInquiring := len(now.inquiries) > 0
 	now.inquiries = slices.DeleteFunc(now.inquiries, (*inquiry).advance)
-	owesInfo := func(s *observe.Server) bool {
-		return s.InfoAsked < now.began && s.Answers() && !s.Troubles[observe.AskingInfo].Found()
+	if wasInquiring && len(now.inquiries) == 0 && now.reason != routine {
+		r.askForInfo() // The servers have tried their disks by now.
 	}
-	lacksInfo := now.reason != routine && slices.ContainsFunc(now.cast, owesInfo)
+	owesInfo := func(s *observe.Server) bool {
+		return s.InfoAsked < now.infoAsked && s.Answers() && !s.Troubles[observe.AskingInfo].Found()
+	}
+	lacksInfo := slices.ContainsFunc(now.cast, owesInfo)
 	if now.visiting > 0 || len(now.inquiries) > 0 || lacksInfo {
 		return
 	}
