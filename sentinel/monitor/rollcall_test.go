@@ -150,7 +150,7 @@ func TestOnlySentinelsThatCanActAreCounted(t *testing.T) {
 		u := e.check()
 		has := func(text, part string) bool { return strings.Contains(text, part) && (part != "" || text == "") }
 		risk := strings.Contains(u.Warnings, "without the machine of "+serverA)
-		if u.Usable != c.usable || (u.Quorum && u.Group) != (c.obstacle == "") || risk != c.machineRisk ||
+		if u.Usable != c.usable || !u.Quorum || u.Group != (c.obstacle == "") || risk != c.machineRisk ||
 			!has(e.field("failover-obstacle"), c.obstacle) || !has(u.Warnings, c.warning) {
 			t.Errorf("%s: %+v", name, u)
 		}

@@ -91,7 +91,7 @@ func (m *Monitor) InfoCache(name string) ([]CachedInfo, bool) {
 type Quorum struct {
 	// Usable counts the sentinels that could do their part of a failover, this one included.
 	Usable int
-	// Quorum is set if enough sentinels would find the primary down.
+	// Quorum is set if enough sentinels answer to declare the primary down.
 	Quorum bool
 	// Majority is set if the sentinels that answer are a majority of all known ones, or if this sentinel is in contact
 	// with its Raft group.
@@ -153,10 +153,12 @@ func (m *Monitor) Usable(name string) (Quorum, bool) {
 		texts := slices.DeleteFunc([]string{warning.Join(warnings...), d.clusterWarnings()}, func(text string) bool {
 			return text == ""
 		})
+		// In a group, a lack of reports is an obstacle, for which a command may wait. Beside stock sentinels nothing else
+		// shows it.
+		hasQuorum := n.Watching >= f.Config.Quorum || f.Standing.Formed && n.Answering >= f.Config.Quorum
 		return Quorum{
-			Usable: n.Usable, Quorum: n.Watching >= f.Config.Quorum,
-			Majority: 2*n.Answering > len(f.Peers)+1 || f.Standing.InContact,
-			Group:    !obstacle.Found(), Paused: paused, Steady: f.Standing.Steady,
+			Usable: n.Usable, Quorum: hasQuorum, Majority: 2*n.Answering > len(f.Peers)+1 || f.Standing.InContact,
+			Group: !obstacle.Found(), Paused: paused, Steady: f.Standing.Steady,
 			Why:       cmp.Or(obstacle, w.outsiders.Rival()).String(),
 			Uncounted: warning.Join(w.outsiders.Uncounted()...), Warnings: strings.Join(texts, "; "),
 		}
