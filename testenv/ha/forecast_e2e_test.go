@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"valkey/testenv"
 	"valkey/testenv/ha"
 )
@@ -71,6 +73,24 @@ func TestEarlyWarnings(t *testing.T) {
 	if printed := op.succeeds("check"); !strings.Contains(printed, "No gap was found.") {
 		t.Errorf("check prints:\n%s", printed)
 	}
+}
+
+func TestSentinelsThatCannotWriteAreNotCounted(t *testing.T) {
+	t.Parallel()
+	op := newOperator(t, ha.Options{}, nil)
+	c := testenv.Connect(t, op.Sentinels[0].Addr)
+	limitFiles := func(n *ha.Node, bytes uint64, want string) {
+		t.Helper()
+		op.check(unix.Prlimit(n.PID, unix.RLIMIT_FSIZE, &unix.Rlimit{Cur: bytes, Max: unix.RLIM_INFINITY}, nil))
+		testenv.Eventually(t, time.Minute, want, func() bool {
+			return strings.HasPrefix(fmt.Sprint(c.Do("SENTINEL", "CKQUORUM", ha.Name)), want)
+		})
+	}
+	limitFiles(op.Sentinels[1], 0, "OK 2 usable")
+	op.fails(op.Sentinels[1].Addr+" is not counted: it cannot write its log", "check")
+	limitFiles(op.Sentinels[2], 0, "NOQUORUM 1 usable")
+	limitFiles(op.Sentinels[1], unix.RLIM_INFINITY, "OK 2 usable")
+	limitFiles(op.Sentinels[2], unix.RLIM_INFINITY, "OK 3 usable")
 }
 
 func TestStrictReplicasWithoutPsync(t *testing.T) {
