@@ -24,7 +24,8 @@ var syncBreakages = []*breakage{
 		name: "sync-read-only", install: giveServersDisks, apply: resyncing(2, abortDisk),
 		scopes: oneReplica, needs: needsPowerCuts,
 	},
-	{name: "sync-disk-hangs", apply: resyncing(1, hangDisk), scopes: oneReplica, needs: needsStrace},
+	// Under appendfsync always, the replica may hang before it has asked for its sync.
+	{name: "sync-disk-hangs", apply: resyncing(0, hangDisk), scopes: oneReplica, needs: needsStrace},
 	{name: "sync-buffer-limit", apply: overflowSyncBuffer, scopes: oneReplica},
 }
 
