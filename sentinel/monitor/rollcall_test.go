@@ -111,6 +111,10 @@ func TestOnlySentinelsThatCanActAreCounted(t *testing.T) {
 			}
 		}
 	}
+	onlyDriver := func(e *trio) {
+		e.setQuorum("3")
+		e.tell(watching(outlook.Watch{Quorum: 2}), 2)
+	}
 	reportNeeded := func(e *trio) {
 		e.setQuorum("3")
 		e.tell(readOnly, 3)
@@ -138,6 +142,7 @@ func TestOnlySentinelsThatCanActAreCounted(t *testing.T) {
 		"three stalls":           {stall(3), 3, "", "keeps being stalled", false},
 		"the name is removed":    {remove, 2, "", "does not monitor", true},
 		"a silent member":        {silence, 2, "", "[machine-risk]", true},
+		"the only low quorum":    {onlyDriver, 3, "", "it takes 3", true},
 		"a brief gap":            {cut("S1", "S3", 2), 3, "", "", false},
 		"a relay on the primary": {cut("S1", "S3", 3), 3, "", "does not hear sentinel 10.0.9.1", true},
 		"a relay elsewhere":      {cut("S2", "S3", 3), 3, "", "[sentinels-apart]", false},
