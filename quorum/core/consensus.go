@@ -100,7 +100,7 @@ func newConsensus(s services, machine Machine, disk wire.State, founded bool) (c
 		PreVote:                   true,
 		ReadOnlyOption:            raft.ReadOnlySafe,
 		StepDownOnRemoval:         true,
-		Logger:                    raftLog{s.out, meta.Group},
+		Logger:                    eventLogger{s.out, meta.Group},
 	})
 	if err == nil && (founded || len(disk.Snapshot.GetMetadata().GetConfState().GetVoters()) == 1) {
 		err = c.rn.Campaign()

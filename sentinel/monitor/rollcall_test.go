@@ -122,7 +122,7 @@ func TestOnlySentinelsThatCanActAreCounted(t *testing.T) {
 	for name, c := range map[string]struct {
 		fault  func(*trio)
 		usable int
-		// obstacle and warning are parts of the reply; "" means that there is none.
+		// obstacle and warning are expected substrings; "" expects an empty text.
 		obstacle, warning string
 		machineRisk       bool
 	}{

@@ -31,7 +31,7 @@ type Member struct {
 	Unheard []string
 }
 
-// SetMembers records the group's members, and what they hear of each other. A sentinel that has lost its
+// SetMembers records the group's members and the links between them. A sentinel that has lost its
 // log is listed twice until its former identity has left.
 func (s *Standing) SetMembers(members []Member) {
 	isHeard := func(id string, within time.Duration) bool {

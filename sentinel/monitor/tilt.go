@@ -35,7 +35,7 @@ func newTilt(w *observe.World, changed func()) *tilt {
 	return t
 }
 
-// enter begins TILT mode, or begins it anew, after the process has not run for the duration stall.
+// enter starts or restarts TILT mode after the process has not run for the duration stall.
 func (t *tilt) enter(stall time.Duration) {
 	w := t.world
 	t.total++

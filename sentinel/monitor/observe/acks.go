@@ -63,7 +63,7 @@ func (s *Server) FedAt() time.Duration { return s.InfoAt - max(s.LinkDown, s.lin
 // CouldResumeFrom reports whether the backlog of source has all that the replica s lacks, so that s would need no full
 // sync to follow it.
 func (s *Server) CouldResumeFrom(source *Server) bool {
-	hasPosition := s.Role == RoleReplica && !s.Loading && s.Offset != 1 // INFO shows 1 if there is none.
+	hasPosition := s.Role == RoleReplica && !s.Loading && s.Offset != 1 // INFO shows 1 for an unknown offset.
 	precedesFork := s.ReplID == source.ReplID2 && int64(s.Offset) < source.ForkOffset
 	return hasPosition && (s.ReplID == source.ReplID || precedesFork) && s.Offset+1 >= source.backlogStart
 }

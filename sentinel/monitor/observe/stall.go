@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Resume asks every instance anew, after this process has not run for the duration stall. That time is taken out of
+// Resume polls every instance again after this process was stalled for the given time. That time is taken out of
 // each instance's silence, since the instance may have stood still too. Silence from before the stall still counts, so
 // a sentinel that stalls again and again finds a dead primary down.
 func (w *World) Resume(stall time.Duration) {

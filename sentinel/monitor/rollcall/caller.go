@@ -1,7 +1,7 @@
 // Package rollcall finds out which sentinels could do their part of a failover, and whether those that a loss would
 // leave could decide one. It is pure.
 //
-// To answer PING is not enough. A sentinel counts for a part only if it has lately shown that it can do it:
+// Answering PING is not enough. A sentinel counts for a part only if it has lately shown that it can do it:
 //
 //	vote     It has synced a write to its disk, and exchanges messages with a leader, directly or through one relay.
 //	report   The ledger lists it as a watcher of the primary, and it is not in TILT mode.

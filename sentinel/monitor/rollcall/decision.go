@@ -62,7 +62,7 @@ func (r *Roll) Without(lost func(id string) bool, d Decision) Shortfall {
 		return r.amongOutsiders(d)
 	}
 	if len(standing.Members)-len(standing.Learners) <= 2 {
-		// So small a group is formed anew by the majority of all sentinels when a voter falls silent.
+		// If one of only two voters falls silent, a majority of all sentinels forms a new group.
 		return r.inGroup(d, nil)
 	}
 	return r.inGroup(d, standing.Learners)
