@@ -10,6 +10,9 @@ import (
 func TestChecksNameADeadReplicaUntilItIsReplaced(t *testing.T) {
 	const successor = "10.0.0.4:6379"
 	e, w := controlled(t)
+	for _, replica := range w.fleet.Replicas { // Too few replicas make the findings name those that do not count.
+		e.infos[replica.Addr.String()] += "\r\nfailover_outlook:min_replicas=2"
+	}
 	expectNamed := func(want bool) {
 		t.Helper()
 		for _, text := range []string{fmt.Sprint(w.findings()), fmt.Sprint(setAside(w.fleet))} {

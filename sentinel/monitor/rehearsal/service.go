@@ -3,8 +3,8 @@ package rehearsal
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
-	"strings"
 
 	"valkey/frontend/outlook"
 	"valkey/sentinel/monitor/classify"
@@ -118,12 +118,19 @@ func noNewLinks(gaps []Gap) warning.Warning {
 type tally struct {
 	able int
 	gaps []Gap
-	// omitted names each server that does not count although it has no gap, with the cause.
-	omitted []string
+	// omitted lists the servers that do not count although they have no gap.
+	omitted []omission
 }
 
+type omission struct {
+	server *observe.Server
+	why    string
+}
+
+func (o omission) String() string { return name(o.server) + " " + o.why }
+
 func (t *tally) omit(s *classify.Server, why string) {
-	t.omitted = append(t.omitted, name(s.Server)+" "+why)
+	t.omitted = append(t.omitted, omission{s.Server, why})
 }
 
 // explain puts the servers that do not count in front of w, which would otherwise seem to have overlooked them.
@@ -131,7 +138,12 @@ func (t tally) explain(w warning.Warning) warning.Warning {
 	if len(t.omitted) == 0 {
 		return w
 	}
-	return w.About(warning.List(t.omitted, ", ", strings.Clone) + ", so")
+	visible := slices.Collect(t.omitted[0].server.Fleet.Visible)
+	named := slices.DeleteFunc(t.omitted, func(o omission) bool { return !slices.Contains(visible, o.server) })
+	if len(named) == 0 {
+		return w
+	}
+	return w.About(warning.List(named, ", ", omission.String) + ", so")
 }
 
 // followers counts, up to needed, the servers that could replicate from leader. It skips those in lost. admits
