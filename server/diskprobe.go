@@ -2,6 +2,7 @@ package server
 
 import (
 	"errors"
+	"os"
 	"sync/atomic"
 	"syscall"
 
@@ -44,7 +45,8 @@ func (p *diskProbe) hangs(now clock.Instant) bool {
 // A server stores each new role in that file, and answers nobody meanwhile. So a sync that hangs defeats a failover,
 // while one that fails does not.
 func tryDisks(configFile, aofFolder string) error {
-	if f, err := (vfs.OS{}).Open(configFile); err == nil {
+	// The configuration may have come from a named pipe, which would block without O_NONBLOCK.
+	if f, err := os.OpenFile(configFile, os.O_RDONLY|syscall.O_NONBLOCK, 0); err == nil {
 		_, _ = f.Sync(), f.Close() // Only the time matters.
 	}
 	if aofFolder == "" {

@@ -1,9 +1,13 @@
 package server
 
 import (
+	"path/filepath"
 	"syscall"
 	"testing"
 	"testing/synctest"
+	"time"
+
+	"valkey/testenv"
 )
 
 func TestADiskHangsUntilItAnswers(t *testing.T) {
@@ -25,4 +29,14 @@ func TestADiskHangsUntilItAnswers(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestANamedPipeIsNotAHangingDisk(t *testing.T) {
+	pipe := filepath.Join(t.TempDir(), "valkey.conf")
+	if err := syscall.Mkfifo(pipe, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	var p diskProbe
+	p.begin(1, func() error { return tryDisks(pipe, "") })
+	testenv.Eventually(t, time.Minute, "the probe ends", func() bool { return !p.hangs(2 * hangsAfterMs) })
 }
