@@ -28,6 +28,8 @@ type breakage struct {
 	noticedWithin time.Duration
 	// recurs says that the breakage wears off, and is applied again and again until writes resume.
 	recurs bool
+	// restarts says that the struck servers restart and must sync again. stopsSyncs says that no server could.
+	restarts, stopsSyncs bool
 }
 
 // action does something to the machines that a breakage strikes, and processAction to a single process.
@@ -73,8 +75,8 @@ var serverBreakages = []*breakage{
 	{name: "no-client-kill", apply: userRule(sentinelUser, "-client|kill")},
 	{name: "no-exec", apply: userRule(sentinelUser, "-exec")},
 	{name: "no-subscribe", apply: userRule(sentinelUser, "-subscribe")},
-	{name: "renamed-psync", apply: renaming("PSYNC"), scopes: anyReplicas},
-	{name: "renamed-config", apply: renaming("CONFIG"), scopes: anyReplicas},
+	{name: "renamed-psync", apply: renaming("PSYNC"), scopes: anyReplicas, restarts: true},
+	{name: "renamed-config", apply: renaming("CONFIG"), scopes: anyReplicas, restarts: true},
 	{name: "firewall-between", apply: dropBetweenReplicas},
 	{name: "firewall-for-new", apply: dropNewCalls, noticedWithin: sentinelsAgreeWithin},
 	{name: "other-issuer", apply: changeIssuer, needsTLS: true},

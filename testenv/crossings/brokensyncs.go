@@ -26,7 +26,7 @@ var syncBreakages = []*breakage{
 	},
 	// Under appendfsync always, the replica may hang before it has asked for its sync.
 	{name: "sync-disk-hangs", apply: resyncing(0, hangDisk), scopes: oneReplica, needs: needsStrace},
-	{name: "sync-buffer-limit", apply: overflowSyncBuffer, scopes: oneReplica},
+	{name: "sync-buffer-limit", apply: overflowSyncBuffer, scopes: oneReplica, stopsSyncs: true},
 }
 
 // resyncing returns an action that makes the struck replica need a full sync, and applies harm to it before it can ask

@@ -127,7 +127,8 @@ func (s scenario) complete(random *rand.Rand) scenario {
 func drawBreakage(random *rand.Rand, c crossing, first *breakage) *breakage {
 	unfit := func(b *breakage) bool {
 		bothSync := slices.Contains(syncBreakages, b) && slices.Contains(syncBreakages, first)
-		return b == first || bothSync || !b.fits(c)
+		cannotRestart := first != nil && (b.restarts && first.stopsSyncs || b.stopsSyncs && first.restarts)
+		return b == first || bothSync || cannotRestart || !b.fits(c)
 	}
 	return pick(random, slices.DeleteFunc(slices.Clone(breakages), unfit))
 }

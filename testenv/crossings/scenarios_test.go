@@ -82,3 +82,11 @@ func TestImpossibleScenariosAreRefused(t *testing.T) {
 		}
 	}
 }
+
+func TestNoRestartIsPlannedWhileSyncsFail(t *testing.T) {
+	for _, c := range mustChoose(t, options{seed: 2, breakages: 200}) {
+		if s := c.scenario.String(); strings.Contains(s, "sync-buffer-limit") && strings.Contains(s, "renamed-") {
+			t.Errorf("planned %s", s)
+		}
+	}
+}
