@@ -120,3 +120,15 @@ func ParseRanges(text string) (s *Set, valid bool) {
 	}
 	return SetOf(ranges...), true
 }
+
+// Every returns the set of all slots.
+func Every() *Set { return SetOf(Range{Last: Count - 1}) }
+
+// Without returns the slots of s that other lacks.
+func (s *Set) Without(other *Set) *Set {
+	rest := *s
+	for i := range rest {
+		rest[i] &^= other[i]
+	}
+	return &rest
+}
