@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"valkey/cli/client"
+	"valkey/cli/clusternodes"
 	"valkey/cli/options"
 	"valkey/frontend/resp"
 )
@@ -185,8 +186,7 @@ func (n *node) look() error {
 	return nil
 }
 
-// read parses the output of CLUSTER NODES into n. Each line describes a node: id, address, flags, primary, ping time,
-// pong time, epoch, link state, slots.
+// read sets n's view from the output of CLUSTER NODES.
 func (n *node) read(text string) {
 	var views []string
 	owned := map[string]slotSet{}
@@ -195,37 +195,28 @@ func (n *node) read(text string) {
 	n.others = nil
 	n.lost = nil
 	n.migrating, n.importing = map[int]string{}, map[int]string{}
-	for line := range strings.Lines(text) {
-		f := strings.Fields(line)
-		if len(f) < 8 {
-			continue
-		}
+	for _, line := range clusternodes.Parse(text) {
 		var slots slotSet
-		self := strings.Contains(f[2], "myself")
-		for _, word := range f[8:] {
-			if word[0] != '[' {
-				slots.add(word)
-				n.assigned.add(word)
-			} else if self {
-				n.readOpen(strings.Trim(word, "[]"))
-			}
+		for i := range line.Slots.All() {
+			slots[i], n.assigned[i] = true, true
 		}
 		if c := slots.String(); c != "" {
-			views = append(views, f[0]+":"+c)
-			owned[f[0]] = slots
+			views = append(views, line.ID+":"+c)
+			owned[line.ID] = slots
 		}
-		addr, bus, _ := strings.Cut(f[1], "@")
-		other := &node{id: f[0], primary: strings.TrimPrefix(f[3], "-"), slots: slots}
-		other.host, other.port = client.SplitAddress(addr)
+		other := &node{id: line.ID, primary: line.Primary, slots: slots}
+		other.host, other.port = client.SplitAddress(line.Address)
 		switch {
-		case self:
-			n.id = f[0]
-			n.epoch = f[6]
+		case line.Has("myself"):
+			n.id = line.ID
+			n.epoch = line.Epoch
 			n.slots = slots
-			n.bus, _, _ = strings.Cut(bus, ",")
-			n.flags = strings.TrimPrefix(f[2], "myself,")
-			n.primary = strings.TrimPrefix(f[3], "-")
-		case f[7] != "connected" || !reachable(f[2]):
+			n.bus = line.BusPort
+			n.flags = strings.TrimPrefix(strings.Join(line.Flags, ","), "myself,")
+			n.primary = line.Primary
+			n.migrating, n.importing = line.Migrating, line.Importing
+		case !line.Connected, line.Suspected(), line.Has("noaddr"), line.Has("handshake"):
+			// An address in a handshake belongs to no member yet, and must not be sent the password.
 			n.lost = append(n.lost, other)
 		default:
 			n.others = append(n.others, other)
@@ -234,31 +225,6 @@ func (n *node) read(text string) {
 	n.served = owned[n.primary]
 	slices.Sort(views)
 	n.view = strings.Join(views, "|")
-}
-
-// reachable reports whether the flags of CLUSTER NODES are those of a member that answers. An address in a handshake
-// belongs to no member yet, and must not be sent the password.
-func reachable(flags string) bool {
-	return !slices.ContainsFunc(strings.Split(flags, ","), func(flag string) bool {
-		return flag == "fail" || flag == "fail?" || flag == "noaddr" || flag == "handshake"
-	})
-}
-
-// readOpen parses an open slot of CLUSTER NODES: 5->-id (migrating) or 5-<-id (importing).
-func (n *node) readOpen(word string) {
-	slot, to, leaves := strings.Cut(word, "->-")
-	if !leaves {
-		slot, to, _ = strings.Cut(word, "-<-")
-	}
-	i, err := strconv.Atoi(slot)
-	if err != nil || i < 0 || i >= slotCount {
-		return
-	}
-	if leaves {
-		n.migrating[i] = to
-	} else {
-		n.importing[i] = to
-	}
 }
 
 // load connects to the node at addr and to all peers that it can reach. The node at addr becomes m.nodes[0].

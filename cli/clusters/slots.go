@@ -2,7 +2,6 @@ package clusters
 
 import (
 	"fmt"
-	"strconv"
 	"strings"
 )
 
@@ -45,17 +44,4 @@ func (s *slotSet) String() string {
 		}
 	}
 	return strings.Join(parts, ",")
-}
-
-// add adds a range in the notation of CLUSTER NODES: 7 or 7-12. Malformed ranges are ignored.
-func (s *slotSet) add(text string) {
-	from, to, isRange := strings.Cut(text, "-")
-	if !isRange {
-		to = from
-	}
-	a, errA := strconv.Atoi(from)
-	b, errB := strconv.Atoi(to)
-	for i := a; errA == nil && errB == nil && a >= 0 && i <= min(b, slotCount-1); i++ {
-		s[i] = true
-	}
 }

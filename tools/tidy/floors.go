@@ -277,12 +277,17 @@ var rooms = []room{
 		"cli/options", "frontend/certs", "frontend/resp", "internal/sockets", "internal/vfs",
 	}},
 	{path: "cli/sentinels", floor: 4, may: []string{"cli/client", "cli/options", "cli/reply", "frontend/resp"}},
+	{path: "cli/clusternodes", floor: 1, may: []string{"internal/slot"}, pure: true},
+	{path: "cli/retry", floor: 0, may: []string{}, pure: true},
+	{path: "cli/report", floor: 0, may: []string{}},
+	{path: "cli/remote", floor: 4, may: []string{"cli/client", "cli/retry", "cli/sentinels", "frontend/resp"}},
 	{path: "cli/clusters", floor: 4, may: []string{
-		"cli/client", "cli/options", "cli/reply", "frontend/resp", "internal/vfs", "internal/datafile",
+		"cli/client", "cli/options", "cli/reply", "cli/clusternodes", "frontend/resp", "internal/vfs", "internal/datafile",
 	}},
 	{path: "cli/tasks", floor: 4, may: []string{
 		"cli/sentinels", "cli/client", "cli/options", "cli/manual", "cli/reply", "frontend/resp", "internal/vfs",
 		"store/...", "configs", "internal/upgrade", "internal/datafile",
+		"cli/clusternodes", "cli/remote", "cli/report", "cli/retry",
 	}},
 	{path: "cli/...", floor: 5, never: slices.Concat(controlPlane, dataPlane)},
 	{path: "cmd/...", floor: floorMain, same: true},
