@@ -5,6 +5,8 @@ import (
 	"errors"
 	"slices"
 
+	"valkey/cli/remote"
+	"valkey/cli/retry"
 	"valkey/cli/sentinels"
 )
 
@@ -14,8 +16,8 @@ const (
 	unlinked = "is not linked to the primary"
 )
 
-func (r *runner) leaveOut(n *node, why string) {
-	n.absence = why
+func (r *runner) leaveOut(n *remote.Node, why string) {
+	r.absences[n] = why
 	r.absent = append(r.absent, n)
 }
 
@@ -28,8 +30,8 @@ func (r *runner) leaveOutSilent(name string) error {
 	}
 	r.majoritySuffices = true
 	for _, n := range slices.Concat(f.replicas, r.sentinels) {
-		cutOff := func() bool { return n.kind == "sentinel" && f.confirmed && !hasMajority(n, name) }
-		if n != f.asked && !slices.Contains(r.absent, n) && (n.isSilent() || cutOff()) {
+		cutOff := func() bool { return n.Kind == "sentinel" && f.confirmed && !hasMajority(n, name) }
+		if n != f.asked && !slices.Contains(r.absent, n) && (n.IsSilent() || cutOff()) {
 			r.leaveOut(n, silent)
 		}
 	}
@@ -39,7 +41,7 @@ func (r *runner) leaveOutSilent(name string) error {
 // leaveOutUnlinked excludes from the task the replicas that answer, but stay without a link to their primary for
 // briefTrouble. A replica that is waiting for a full sync is recovering, and is kept.
 func (r *runner) leaveOutUnlinked(ctx context.Context, f *fleet) {
-	var cutOff []*node
+	var cutOff []*remote.Node
 	_ = r.awaitWithin(ctx, briefTrouble, func() (trouble error) { // The health check reports any other problem later.
 		cutOff = nil
 		if f.checkPrimary() != nil {
@@ -51,7 +53,7 @@ func (r *runner) leaveOutUnlinked(ctx context.Context, f *fleet) {
 				cutOff = append(cutOff, n)
 			}
 			// Keep polling: a lagging replica may have just been cut off.
-			if _, busy := errors.AsType[busyError](err); err != nil && !busy {
+			if err != nil && !retry.IsBusy(err) {
 				trouble = err
 			}
 		}
@@ -62,20 +64,14 @@ func (r *runner) leaveOutUnlinked(ctx context.Context, f *fleet) {
 	}
 }
 
-func (n *node) isSilent() bool {
-	err := n.order("PING")
-	lockedOut := isFinal(err)
-	return err != nil && refusal(err) == "" && !lockedOut
-}
-
 // presentSentinels returns the sentinels that the task has not left out. Suspect ones come last, as each query to them
 // may cost a timeout.
-func (r *runner) presentSentinels() []*node {
-	var answering, suspect []*node
+func (r *runner) presentSentinels() []*remote.Node {
+	var answering, suspect []*remote.Node
 	for _, s := range r.sentinels {
 		switch {
 		case slices.Contains(r.absent, s):
-		case s.suspect:
+		case s.Suspect:
 			suspect = append(suspect, s)
 		default:
 			answering = append(answering, s)
@@ -93,8 +89,8 @@ func (r *runner) withoutAbsent(rows []sentinels.Row) []sentinels.Row {
 // noteAbsent adds a note to p for each server that is left out. remedy says how such a server catches up.
 func (r *runner) noteAbsent(p *plan, remedy string) {
 	for _, n := range r.absent {
-		if n.kind == "server" {
-			p.note("%s %s, and is left out: %s", n, n.absence, remedy)
+		if n.Kind == "server" {
+			p.note("%s %s, and is left out: %s", n, r.absences[n], remedy)
 		}
 	}
 }

@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"valkey/cli/client"
+	"valkey/cli/remote"
+	"valkey/cli/retry"
 )
 
 // account is an ACL user whose password rotate-password changes, either on the servers or on the sentinels.
@@ -16,7 +18,7 @@ type account struct {
 	*runner
 	where string
 	// nodes lists primaries before their replicas.
-	nodes    []*node
+	nodes    []*remote.Node
 	name     string
 	password string
 	// others is the highest number of passwords, apart from the new one, that the user has on any node.
@@ -25,15 +27,15 @@ type account struct {
 
 // newAccount reads the user's passwords on nodes. It fails if the password could not be changed without locking out
 // clients.
-func (r *runner) newAccount(where string, nodes []*node, password string) (*account, error) {
+func (r *runner) newAccount(where string, nodes []*remote.Node, password string) (*account, error) {
 	a := &account{runner: r, where: where, nodes: nodes, name: r.user, password: password}
 	if a.name == "" {
 		a.name = "default"
-		if n := nodes[0]; n.loggedIn && n.target.User != "" {
-			a.name = n.target.User
+		if n := nodes[0]; n.LoggedIn && n.Target.User != "" {
+			a.name = n.Target.User
 		}
 	}
-	return a, each(nodes, func(n *node) error {
+	return a, remote.Each(nodes, func(n *remote.Node) error {
 		hashes, err := a.hashes(n)
 		if err != nil {
 			return err
@@ -53,7 +55,7 @@ func (r *runner) newAccount(where string, nodes []*node, password string) (*acco
 // may not be the one with the configuration files.
 func (a *account) checkDisks(p *plan) error {
 	const fileBytes = 64 << 10
-	short, err := a.shortDisks(a.nodes, spaceForAny, func(*node, int64) int64 { return fileBytes })
+	short, err := a.shortDisks(a.nodes, spaceForAny, func(*remote.Node, int64) int64 { return fileBytes })
 	if short != "" {
 		p.note("the first step fails, and changes nothing, if a file is on a full disk:%s", short)
 	}
@@ -68,15 +70,15 @@ func (a *account) hash() string {
 }
 
 // hashes returns the user's password hashes on n. It fails if the user is missing or has nopass.
-func (a *account) hashes(n *node) ([]string, error) {
-	user, err := n.record("ACL", "GETUSER", a.name)
+func (a *account) hashes(n *remote.Node) ([]string, error) {
+	user, err := n.Record("ACL", "GETUSER", a.name)
 	switch flags := strings.Fields(user["flags"]); {
 	case err != nil:
 		return nil, err
 	case len(user) == 0:
-		return nil, final("%s has no user %s", n, a.name)
+		return nil, retry.Finalf("%s has no user %s", n, a.name)
 	case slices.Contains(flags, "nopass"):
-		return nil, final("on %s the user %s needs no password, and a first one would lock its clients out", n, a.name)
+		return nil, retry.Finalf("on %s the user %s needs no password, and a first one would lock its clients out", n, a.name)
 	}
 	return strings.Fields(user["passwords"]), nil
 }
@@ -84,9 +86,9 @@ func (a *account) hashes(n *node) ([]string, error) {
 // change applies ACL rules to the user on every node, waits until done accepts the node's hashes, and saves the change.
 // A replica with replicate-acl refuses the rules, and gets them from its primary instead.
 func (a *account) change(ctx context.Context, done func(hashes []string) bool, rules ...string) error {
-	return each(a.nodes, func(n *node) error {
-		err := n.order(append([]string{"ACL", "SETUSER", a.name}, rules...)...)
-		if err != nil && !strings.HasPrefix(refusal(err), "READONLY") {
+	return remote.Each(a.nodes, func(n *remote.Node) error {
+		err := n.Order(append([]string{"ACL", "SETUSER", a.name}, rules...)...)
+		if err != nil && !strings.HasPrefix(remote.Refusal(err), "READONLY") {
 			return err
 		}
 		if err := a.settle(ctx, func() error {
@@ -112,12 +114,12 @@ func (a *account) removeOthers(ctx context.Context) error {
 }
 
 // saveUsers makes n rewrite its configuration file, and its ACL file if it has one.
-func saveUsers(n *node) error {
-	if err := n.order("ACL", "SAVE"); err != nil && !client.NoACLFile.In(refusal(err)) {
+func saveUsers(n *remote.Node) error {
+	if err := n.Order("ACL", "SAVE"); err != nil && !client.NoACLFile.In(remote.Refusal(err)) {
 		return err
 	}
-	if n.kind == "sentinel" {
-		return n.order("SENTINEL", "FLUSHCONFIG")
+	if n.Kind == "sentinel" {
+		return n.Order("SENTINEL", "FLUSHCONFIG")
 	}
-	return n.order("CONFIG", "REWRITE")
+	return n.Order("CONFIG", "REWRITE")
 }

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"valkey/cli/client"
+	"valkey/cli/remote"
+	"valkey/cli/retry"
 	"valkey/cli/sentinels"
 )
 
@@ -18,9 +20,9 @@ type automation struct {
 	// name is the name under which the sentinels monitor the primary, or "" if they monitor several and none was chosen.
 	name string
 	// subject is the server named by the task's argument, or nil if the task takes none.
-	subject *node
+	subject *remote.Node
 	// declared holds the servers listed in --servers.
-	declared []*node
+	declared []*remote.Node
 }
 
 // nothingToDo returns the result line of hand-over and forget-retired when they have changed nothing. Playbooks match
@@ -82,11 +84,11 @@ func (a *automation) shardOfSubject(names []string) (string, error) {
 	if len(primaries) == 0 {
 		return "", cmp.Or(err, errChoose(names))
 	}
-	if err := a.subject.refresh(); err != nil {
+	if err := a.subject.Refresh(); err != nil {
 		return "", err
 	}
 	for _, p := range primaries {
-		if p["shard-id"] == a.subject.info["shard_id"] {
+		if p["shard-id"] == a.subject.Info["shard_id"] {
 			return p["name"], nil
 		}
 	}
@@ -103,18 +105,18 @@ func (a *automation) byFleet() (within scope, all []*automation, err error) {
 		return within, nil, err
 	}
 	if within.cluster == nil {
-		return within, nil, final("the sentinels have ceased to watch some primaries: run the task again")
+		return within, nil, retry.Finalf("the sentinels have ceased to watch some primaries: run the task again")
 	}
 	byID := map[string]*automation{}
 	for _, s := range within.cluster.shards {
 		byID[s.id] = &automation{runner: a.runner, name: s.name}
 		all = append(all, byID[s.id])
 	}
-	err = each(a.declared, func(n *node) error {
-		if err := n.refresh(); err != nil {
+	err = remote.Each(a.declared, func(n *remote.Node) error {
+		if err := n.Refresh(); err != nil {
 			return err
 		}
-		own := byID[n.info["shard_id"]]
+		own := byID[n.Info["shard_id"]]
 		if own == nil {
 			return fmt.Errorf("%s has the slot map of no shard of %s", n, within)
 		}
@@ -124,7 +126,7 @@ func (a *automation) byFleet() (within scope, all []*automation, err error) {
 	return within, all, cmp.Or(err, a.checkComplete(within.cluster))
 }
 
-func (r *runner) serverAt(address string) (*node, error) {
+func (r *runner) serverAt(address string) (*remote.Node, error) {
 	host, port := client.SplitAddress(address)
 	if host == "" || port <= 0 {
 		return nil, fmt.Errorf("%q is not HOST:PORT", address)

@@ -10,6 +10,9 @@ import (
 	"slices"
 	"time"
 
+	"valkey/cli/remote"
+	"valkey/cli/report"
+	"valkey/cli/retry"
 	"valkey/internal/datafile"
 	"valkey/internal/vfs"
 	"valkey/store/rdb"
@@ -78,10 +81,10 @@ func (r *runner) planBackup(ctx context.Context, args []string) (_ *plan, err er
 // has answered, a failure to find the fleets is final. Slots that are being moved also cause a retry.
 func (b *backup) findFleets() (err error) {
 	b.scope, err = b.findScope()
-	answered := slices.ContainsFunc(b.sentinels, func(s *node) bool { return !s.suspect })
+	answered := slices.ContainsFunc(b.sentinels, func(s *remote.Node) bool { return !s.Suspect })
 	switch {
 	case err != nil && answered:
-		return finalError{err}
+		return retry.Final(err)
 	case err != nil:
 		return err
 	case b.scope.cluster != nil:
@@ -105,7 +108,7 @@ func (b *backup) origin() string {
 	if len(b.picks) == 1 {
 		return b.picks[0].source.String()
 	}
-	return "each of " + counted(len(b.picks), "shard")
+	return "each of " + report.Count(len(b.picks), "shard")
 }
 
 // seriesName returns the prefix of dated file names. A cluster uses its id, which stays the same as shards come and go.
@@ -148,17 +151,17 @@ func (b *backup) planFile(p *plan) {
 	}
 	p.addRecovery(b.install, "sync it to disk, and name it after the time")
 	p.addRecovery(func(context.Context) error { return b.series.prune(b.keep, b.draft.name) },
-		"keep the newest "+counted(b.keep, "backup")+", and delete older ones")
+		"keep the newest "+report.Count(b.keep, "backup")+", and delete older ones")
 }
 
 func (b *backup) result() string {
 	if b.draft != nil {
 		b.destination = b.draft.name
 	}
-	var from []*node
+	var from []*remote.Node
 	mayBeStale := false
 	for _, p := range b.picks {
-		from = append(from, p.source.node)
+		from = append(from, p.source.Node)
 		mayBeStale = mayBeStale || p.source.mayBeStale
 		if p.source.caveat != "" {
 			b.say("Note: %s", p.source.caveat)
@@ -167,7 +170,7 @@ func (b *backup) result() string {
 	if !mayBeStale {
 		b.recordBackup(b.scope.names, b.dump)
 	}
-	return fmt.Sprintf("Saved %s from %s to %s.", b.dump, addresses(from), b.destination)
+	return fmt.Sprintf("Saved %s from %s to %s.", b.dump, remote.Addresses(from), b.destination)
 }
 
 // stream writes the dump to out and verifies it on the way, without a temporary file. The dump's last bytes are written
@@ -247,15 +250,15 @@ func (b *backup) checkContents() error {
 func (p *pick) fetchFromAny(ctx context.Context, to io.Writer) error {
 	for {
 		out := &tally{to: to}
-		err := p.fetch(ctx, p.source.node, out)
-		if err == nil || out.used || ctx.Err() != nil || p.source.info["role"] == "master" {
+		err := p.fetch(ctx, p.source.Node, out)
+		if err == nil || out.used || ctx.Err() != nil || p.source.Info["role"] == "master" {
 			return err
 		}
-		p.leaveOut(p.source.node, "gives no dump")
+		p.leaveOut(p.source.Node, "gives no dump")
 		if p.settle(ctx, p.chooseSource) != nil {
 			return err
 		}
-		p.say("Note: the dump comes from %s, after this failure: %v", p.source.target.Address(), err)
+		p.say("Note: the dump comes from %s, after this failure: %v", p.source.Target.Address(), err)
 	}
 }
 
@@ -307,7 +310,7 @@ func (b *backup) compare(ctx context.Context) (err error) {
 
 func (b *backup) install(ctx context.Context) error {
 	if ctx.Err() != nil {
-		return errInterrupted
+		return report.ErrInterrupted
 	}
 	defer b.draft.drop()
 	if b.larger != "" {

@@ -25,7 +25,7 @@ func TestBackupWaitsForASentinelsFirstAnswerOnly(t *testing.T) {
 		}
 		return "+PONG\r\n"
 	})
-	group, err := sentinels.New(s.target.Address(), "other", "", client.Local())
+	group, err := sentinels.New(s.Target.Address(), "other", "", client.Local())
 	must(t, err)
 	r := newRunner(Shell{Group: group, Out: io.Discard, Errs: io.Discard}, settings{timeout: timeoutDefault})
 	defer r.close()

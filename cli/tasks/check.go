@@ -11,6 +11,9 @@ import (
 	"sync"
 
 	"valkey/cli/client"
+	"valkey/cli/remote"
+	"valkey/cli/report"
+	"valkey/cli/retry"
 	"valkey/cli/sentinels"
 )
 
@@ -59,7 +62,7 @@ func (r *runner) planCheck(context.Context, []string) (*plan, error) {
 		troubled := map[string]string{} // the warnings of strict clusters, by cluster id
 		for i, name := range names {
 			if ctx.Err() != nil {
-				return errInterrupted
+				return report.ErrInterrupted
 			}
 			found, err := r.rehearse(name)
 			if err != nil {
@@ -90,13 +93,13 @@ func (r *runner) rehearse(name string) (*rehearsed, error) {
 	if err != nil {
 		return nil, err
 	}
-	all := slices.DeleteFunc(slices.Clone(r.sentinels), func(s *node) bool { return s == v.asked })
+	all := slices.DeleteFunc(slices.Clone(r.sentinels), func(s *remote.Node) bool { return s == v.asked })
 	all = slices.Insert(all, 0, v.asked)
 	replies, errs := make([][]sentinels.Row, len(all)), make([]error, len(all))
 	var asking sync.WaitGroup
 	for i, s := range all {
 		asking.Go(func() { // The goroutine ends within the node's command timeout.
-			reply, err := s.repeatable("SENTINEL", "REHEARSE", name)
+			reply, err := s.Repeatable("SENTINEL", "REHEARSE", name)
 			replies[i], errs[i] = sentinels.Rows(reply), err
 		})
 	}
@@ -112,11 +115,11 @@ func (r *runner) rehearse(name string) (*rehearsed, error) {
 }
 
 // add merges one sentinel's findings, or its error, into x.
-func (x *rehearsed) add(s *node, findings []sentinels.Row, err error) {
+func (x *rehearsed) add(s *remote.Node, findings []sentinels.Row, err error) {
 	switch {
 	case notWatched(err):
 		return
-	case client.UnknownSubcommand.In(refusal(err)):
+	case client.UnknownSubcommand.In(remote.Refusal(err)):
 		x.addUnrehearsed(s)
 		return
 	case err != nil:
@@ -135,7 +138,7 @@ func (x *rehearsed) add(s *node, findings []sentinels.Row, err error) {
 			x.addUntried(row["server"] + ": " + row["untried"])
 		case own:
 			g := x.addGap(gapOf(row))
-			g.sentinels = append(g.sentinels, s.target.Address())
+			g.sentinels = append(g.sentinels, s.Target.Address())
 		case row["check"] == "lead":
 			x.addLead(row)
 		case row["check"] == "loss":
@@ -193,16 +196,16 @@ func (x *rehearsed) addOutage(row sentinels.Row) {
 // addUnasked records a failure for a sentinel that answered the failover rehearsal with err instead of findings.
 func (x *rehearsed) addUnasked(err error) {
 	g := &gap{problem: err.Error()}
-	if !isFinal(err) && refusal(err) == "" {
+	if !retry.IsFinal(err) && remote.Refusal(err) == "" {
 		g.remedy = "start it, or repair the network to it"
 	}
 	x.addGap(g)
 }
 
 // addUnrehearsed falls back to CKQUORUM for a sentinel that does not support REHEARSE.
-func (x *rehearsed) addUnrehearsed(s *node) {
+func (x *rehearsed) addUnrehearsed(s *remote.Node) {
 	x.addUntried(fmt.Sprintf("%s: all but CKQUORUM, since it is Valkey's, Redis's or of an older release", s))
-	if _, err := s.repeatable("SENTINEL", "CKQUORUM", x.name); err != nil {
+	if _, err := s.Repeatable("SENTINEL", "CKQUORUM", x.name); err != nil {
 		x.addUnasked(err)
 	}
 }

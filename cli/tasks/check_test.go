@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"valkey/cli/client"
+	"valkey/cli/remote"
 	"valkey/cli/sentinels"
 )
 
@@ -31,7 +32,7 @@ func TestCheckGivesEachCauseAndRemedyOnce(t *testing.T) {
 	}
 	x := &rehearsed{name: "m", primary: "a"}
 	for _, host := range []string{"s1", "s2"} {
-		x.add(&node{kind: "sentinel", target: client.Target{Host: host, Port: 1}}, findings, nil)
+		x.add(&remote.Node{Kind: "sentinel", Target: client.Target{Host: host, Port: 1}}, findings, nil)
 	}
 	x.add(nil, nil, errors.New("sentinel s3:1: Connection refused"))
 	const want = `m: the primary is a
@@ -70,7 +71,7 @@ Not tried for c: its loss
 
 func TestCheckReportsLinksThatNoRehearsalCovers(t *testing.T) {
 	v := view{
-		asked:       &node{kind: "sentinel", target: client.Target{Host: "s1", Port: 1}},
+		asked:       &remote.Node{Kind: "sentinel", Target: client.Target{Host: "s1", Port: 1}},
 		replicaRows: []sentinels.Row{{"ip": "::1", "port": "2", "flags": "s_down,slave"}},
 		peerRows:    []sentinels.Row{{"ip": "s2", "port": "1", "link-trouble": "bad certificate"}, {"ip": "s3"}},
 	}

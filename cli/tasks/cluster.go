@@ -7,10 +7,12 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 
 	"valkey/cli/client"
+	"valkey/cli/clusternodes"
+	"valkey/cli/remote"
+	"valkey/cli/retry"
 	"valkey/cli/sentinels"
 	"valkey/internal/slot"
 )
@@ -18,7 +20,7 @@ import (
 // cluster is a cluster without strict mode, with its shards as of the task's last successful health check.
 type cluster struct {
 	*runner
-	seed   *node
+	seed   *remote.Node
 	shards []*shard
 }
 
@@ -26,46 +28,6 @@ type cluster struct {
 type shard struct {
 	fleet
 	slots slot.Set
-}
-
-// member is a line of CLUSTER NODES.
-type member struct {
-	id, address string
-	// primary is the id of the node that this one replicates, or "-".
-	primary   string
-	slots     slot.Set
-	suspected bool
-	// moving is set if the node has an importing or migrating slot.
-	moving bool
-}
-
-func parseMembers(text string) (members []member) {
-	const id, address, flags, primary, slots = 0, 1, 2, 3, 8 // column indexes
-	for line := range strings.Lines(text) {
-		f := strings.Fields(line)
-		// An address in a handshake belongs to no member yet, and must not be sent the password.
-		if len(f) < slots || strings.Contains(f[flags], "handshake") {
-			continue
-		}
-		m := member{id: f[id], primary: f[primary]}
-		m.address, _, _ = strings.Cut(f[address], "@")
-		m.suspected = slices.ContainsFunc(strings.Split(f[flags], ","), func(flag string) bool {
-			return flag == "fail" || flag == "fail?"
-		})
-		for _, span := range f[slots:] {
-			from, to, _ := strings.Cut(span, "-")
-			first, err := strconv.Atoi(from)
-			last, _ := strconv.Atoi(cmp.Or(to, from)) // An invalid number becomes 0, which addRange normally rejects.
-			if err != nil || !addRange(&m.slots, first, last) {
-				m.moving = true
-			}
-		}
-		if !strings.Contains(f[flags], "noaddr") || !m.slots.Empty() {
-			members = append(members, m)
-		}
-	}
-	slices.SortFunc(members, func(a, b member) int { return cmp.Compare(a.id, b.id) })
-	return members
 }
 
 func addRange(s *slot.Set, first, last int) (valid bool) {
@@ -84,7 +46,7 @@ func (r *runner) findCluster(ctx context.Context, address string, tolerant bool)
 	}
 	c := &cluster{runner: r}
 	c.seed = c.nodeAt(address)
-	if c.seed.refresh() == nil && c.seed.info["shard_state"] != "" {
+	if c.seed.Refresh() == nil && c.seed.Info["shard_state"] != "" {
 		return nil, fmt.Errorf("%s is a node of a strict cluster, which sentinels lead: run the task with --sentinel "+
 			"in the place of --cluster", c.seed)
 	}
@@ -93,7 +55,7 @@ func (r *runner) findCluster(ctx context.Context, address string, tolerant bool)
 		return nil, err
 	}
 	for _, m := range members {
-		if n := c.nodeAt(m.address); tolerant && m.slots.Empty() && n.isSilent() {
+		if n := c.nodeAt(m.Address); tolerant && m.Slots.Empty() && n.IsSilent() {
 			r.leaveOut(n, silent)
 		}
 	}
@@ -105,29 +67,35 @@ func (r *runner) findCluster(ctx context.Context, address string, tolerant bool)
 	return c, r.settle(ctx, c.healthy)
 }
 
-func (c *cluster) nodeAt(address string) *node {
+func (c *cluster) nodeAt(address string) *remote.Node {
 	if c.servers[address] == nil {
 		t := c.Target
 		t.Socket, t.DB = "", 0
 		t.Host, t.Port = client.SplitAddress(address)
 		t.Timeout = cmp.Or(t.Timeout, briefTrouble)
 		if t.Host == "" { // A node that has met no other does not know its address.
-			t.Host = c.seed.target.Host
+			t.Host = c.seed.Target.Host
 		}
-		c.servers[address] = &node{kind: "server", target: t}
+		c.servers[address] = &remote.Node{Kind: "server", Target: t}
 	}
 	return c.servers[address]
 }
 
-func membersOf(n *node) ([]member, error) {
-	v, err := n.repeatable("CLUSTER", "NODES")
-	if strings.HasPrefix(refusal(err), "LOADING") {
-		err = busyError{err}
+// membersOf returns the members of n's cluster as n sees them, sorted by id.
+func membersOf(n *remote.Node) ([]clusternodes.Node, error) {
+	v, err := n.Repeatable("CLUSTER", "NODES")
+	if strings.HasPrefix(remote.Refusal(err), "LOADING") {
+		err = retry.Busy(err)
 	}
-	return parseMembers(v.Str), err
+	members := slices.DeleteFunc(clusternodes.Parse(v.Str), func(m clusternodes.Node) bool {
+		// An address in a handshake belongs to no member yet, and must not be sent the password.
+		return m.Has("handshake") || m.Has("noaddr") && m.Slots.Empty()
+	})
+	slices.SortFunc(members, func(a, b clusternodes.Node) int { return cmp.Compare(a.ID, b.ID) })
+	return members, err
 }
 
-func (c *cluster) nodes() (nodes []*node) {
+func (c *cluster) nodes() (nodes []*remote.Node) {
 	for _, s := range c.shards {
 		nodes = append(nodes, s.servers()...)
 	}
@@ -143,18 +111,18 @@ func (c *cluster) healthy() error {
 	}
 	members = c.present(members)
 	now := &cluster{shards: c.shardsOf(members)}
-	before := slices.DeleteFunc(c.nodes(), func(n *node) bool { return slices.Contains(c.absent, n) })
+	before := slices.DeleteFunc(c.nodes(), func(n *remote.Node) bool { return slices.Contains(c.absent, n) })
 	if found, all := len(now.nodes()), max(len(members), len(before)); found < all {
 		return fmt.Errorf("%s sees %d of the %d nodes in their shards", c.seed, found, all)
 	}
-	if err := each(now.nodes(), func(n *node) error { return c.checkNode(n, members) }); err != nil {
+	if err := remote.Each(now.nodes(), func(n *remote.Node) error { return c.checkNode(n, members) }); err != nil {
 		return err
 	}
 	for _, s := range now.shards {
 		if err := s.checkPrimary(); err != nil {
 			return err
 		}
-		if err := each(s.replicas, s.checkReplica); err != nil {
+		if err := remote.Each(s.replicas, s.checkReplica); err != nil {
 			return err
 		}
 	}
@@ -162,21 +130,21 @@ func (c *cluster) healthy() error {
 	return nil
 }
 
-func (c *cluster) present(members []member) []member {
-	return slices.DeleteFunc(members, func(m member) bool {
-		return m.slots.Empty() && slices.Contains(c.absent, c.servers[m.address])
+func (c *cluster) present(members []clusternodes.Node) []clusternodes.Node {
+	return slices.DeleteFunc(members, func(m clusternodes.Node) bool {
+		return m.Slots.Empty() && slices.Contains(c.absent, c.servers[m.Address])
 	})
 }
 
-func (c *cluster) shardsOf(members []member) (shards []*shard) {
+func (c *cluster) shardsOf(members []clusternodes.Node) (shards []*shard) {
 	for _, m := range members {
-		if m.primary != "-" {
+		if m.Primary != "" {
 			continue
 		}
-		s := &shard{fleet: fleet{name: m.id, primary: c.nodeAt(m.address), view: view{asked: c.seed}}, slots: m.slots}
+		s := &shard{fleet: fleet{name: m.ID, primary: c.nodeAt(m.Address), view: view{asked: c.seed}}, slots: m.Slots}
 		for _, replica := range members {
-			if replica.primary == m.id {
-				s.replicas = append(s.replicas, c.nodeAt(replica.address))
+			if replica.Primary == m.ID {
+				s.replicas = append(s.replicas, c.nodeAt(replica.Address))
 			}
 		}
 		shards = append(shards, s)
@@ -184,7 +152,7 @@ func (c *cluster) shardsOf(members []member) (shards []*shard) {
 	return shards
 }
 
-func (c *cluster) checkNode(n *node, agreed []member) error {
+func (c *cluster) checkNode(n *remote.Node, agreed []clusternodes.Node) error {
 	seen, err := membersOf(n)
 	if err != nil {
 		return err
@@ -195,23 +163,23 @@ func (c *cluster) checkNode(n *node, agreed []member) error {
 	seen = c.present(seen)
 	for _, m := range seen {
 		switch {
-		case m.moving:
+		case len(m.Migrating)+len(m.Importing) > 0:
 			return fmt.Errorf("%s has a slot that is moving; --cluster fix ends a move that was cut short", n)
-		case m.suspected:
-			return fmt.Errorf("%s finds %s down", n, m.address)
+		case m.Suspected():
+			return fmt.Errorf("%s finds %s down", n, m.Address)
 		}
 	}
-	same := func(a, b member) bool { return a.id == b.id && a.primary == b.primary && a.slots == b.slots }
+	same := func(a, b clusternodes.Node) bool { return a.ID == b.ID && a.Primary == b.Primary && a.Slots == b.Slots }
 	if !slices.EqualFunc(seen, agreed, same) {
 		return fmt.Errorf("%s and %s see different shards", n, c.seed)
 	}
-	moves, _ := n.repeatable("CLUSTER", "GETSLOTMIGRATIONS") // Servers before Valkey 9 lack this command.
+	moves, _ := n.Repeatable("CLUSTER", "GETSLOTMIGRATIONS") // Servers before Valkey 9 lack this command.
 	for _, move := range sentinels.Rows(moves) {
 		if !slices.Contains([]string{"success", "failed", "cancelled"}, move["state"]) {
 			return fmt.Errorf("%s is moving the slots %s", n, move["slot_ranges"])
 		}
 	}
-	v, err := n.repeatable("CLUSTER", "INFO")
+	v, err := n.Repeatable("CLUSTER", "INFO")
 	if err == nil && sentinels.Info(v)["cluster_state"] != "ok" {
 		return fmt.Errorf("%s finds the cluster down", n)
 	}
@@ -221,21 +189,21 @@ func (c *cluster) checkNode(n *node, agreed []member) error {
 // keepOthersOut excludes concurrent tasks. Without sentinels there is no task lease to do that. So a task names its
 // connection to each node, and then looks for another task's name in CLIENT LIST. Of two tasks, at least the later one
 // stops. The name disappears with the connection.
-func (c *cluster) keepOthersOut(n *node) error {
+func (c *cluster) keepOthersOut(n *remote.Node) error {
 	const prefix = "valkey-cli-task:"
 	if c.dryRun {
 		return nil
 	}
 	own := prefix + url.QueryEscape(c.holder)
 	// A task that has already found the cluster healthy (c.shards is set) does not stop for another task.
-	if err := n.order("CLIENT", "SETNAME", own); err != nil || c.shards != nil {
+	if err := n.Order("CLIENT", "SETNAME", own); err != nil || c.shards != nil {
 		return err
 	}
-	clients, err := n.otherClients()
+	clients, err := n.OtherClients()
 	for _, other := range clients {
 		if name, isTask := strings.CutPrefix(other["name"], prefix); isTask && other["name"] != own {
 			holder, _ := url.QueryUnescape(name) // The name is only used in the message.
-			return final("another task is running: %q, as the client %s of %s", holder, other["id"], n)
+			return retry.Finalf("another task is running: %q, as the client %s of %s", holder, other["id"], n)
 		}
 	}
 	return err

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 
+	"valkey/cli/report"
+	"valkey/cli/retry"
 	"valkey/internal/slot"
 )
 
@@ -96,15 +98,15 @@ func (r *runner) planClusterRestore(ctx context.Context, args []string) (_ *plan
 		}
 		return s.saveReplaced(ctx)
 	})
-	p.title = fmt.Sprintf("Restore %s from %s (%s in %s, taken at %s)", counted(len(layout), "shard"), args[1],
-		counted(keys, "key"), counted(len(b.dumps), "file"), b.dumps[0].taken())
+	p.title = fmt.Sprintf("Restore %s from %s (%s in %s, taken at %s)", report.Count(len(layout), "shard"), args[1],
+		report.Count(keys, "key"), report.Count(len(b.dumps), "file"), b.dumps[0].taken())
 	planned := c.shards
 	p.healthy = func() error { return c.keeps(planned) }
 	return p, nil
 }
 
 func (s *shard) saved() savedNode {
-	n := savedNode{Name: s.name, Host: s.primary.target.Host, Port: s.primary.target.Port}
+	n := savedNode{Name: s.name, Host: s.primary.Target.Host, Port: s.primary.Target.Port}
 	for _, r := range s.slots.Ranges() {
 		n.Slots = append(n.Slots, [2]int{r.First, r.Last})
 	}
@@ -118,7 +120,7 @@ func (c *cluster) keeps(planned []*shard) error {
 		return err
 	}
 	if !slices.EqualFunc(c.shards, planned, func(a, b *shard) bool { return a.name == b.name && a.slots == b.slots }) {
-		return final("the cluster's primaries or their slots have changed meanwhile")
+		return retry.Finalf("the cluster's primaries or their slots have changed meanwhile")
 	}
 	return nil
 }
@@ -219,10 +221,10 @@ func (b *clusterBackup) checkCoverage(shards []*shard) error {
 	for _, d := range b.dumps {
 		filled.Join(&d.filled)
 	}
-	if homeless := without(filled, &served); !homeless.Empty() {
-		return fmt.Errorf("the backup has keys in %s that no node serves", counted(homeless.Len(), "slot"))
+	if homeless := filled.Without(&served); !homeless.Empty() {
+		return fmt.Errorf("the backup has keys in %s that no node serves", report.Count(homeless.Len(), "slot"))
 	}
-	missing := without(served, &b.owned)
+	missing := served.Without(&b.owned)
 	if missing.Empty() {
 		return nil
 	}
@@ -232,11 +234,4 @@ func (b *clusterBackup) checkCoverage(shards []*shard) error {
 	}
 	b.caveats = append(b.caveats, gap)
 	return nil
-}
-
-func without(s slot.Set, other *slot.Set) *slot.Set {
-	for n := range other.All() {
-		s.Remove(n)
-	}
-	return &s
 }

@@ -8,6 +8,9 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"valkey/cli/remote"
+	"valkey/cli/report"
 )
 
 const (
@@ -38,11 +41,11 @@ func (r *runner) planClusterRolling(ctx context.Context, args []string) (_ *plan
 	}
 	t.left = slices.Clone(all)
 	p := &plan{
-		title:   fmt.Sprintf("Run %q for %s, one at a time", r.command, counted(len(all), "machine")),
+		title:   fmt.Sprintf("Run %q for %s, one at a time", r.command, report.Count(len(all), "machine")),
 		healthy: t.cluster.healthy, abort: t.abort,
 		result: func() string { return "All machines are done, and the cluster is healthy." },
 	}
-	var servers, primaries []*node
+	var servers, primaries []*remote.Node
 	for _, m := range all {
 		servers = append(servers, m.servers...)
 	}
@@ -58,7 +61,7 @@ func (r *runner) planClusterRolling(ctx context.Context, args []string) (_ *plan
 			"move any primary off %s, run the command, and wait until the cluster is healthy", m)
 	}
 	p.add(func(ctx context.Context) error {
-		return each(primaries, func(n *node) error { return t.promote(ctx, n) })
+		return remote.Each(primaries, func(n *remote.Node) error { return t.promote(ctx, n) })
 	}, "hand the shards back to their former primaries")
 	t.guardWrites("the cluster", t.cluster.checkWrites)
 	var fleets []*fleet
@@ -72,12 +75,13 @@ func (r *runner) planClusterRolling(ctx context.Context, args []string) (_ *plan
 func (t *clusterRolling) machines(ctx context.Context) (all machines, err error) {
 	var hosts machines
 	for _, n := range t.cluster.nodes() {
-		m, err := hosts.at(ctx, n.target.Host)
+		m, err := hosts.at(ctx, n.Target.Host)
 		if err != nil {
 			return nil, err
 		}
 		m.servers = append(m.servers, n)
-		all = append(all, &machine{host: n.target.Address(), aliases: []string{n.target.Address()}, servers: []*node{n}})
+		all = append(all, &machine{host: n.Target.Address(), aliases: []string{n.Target.Address()},
+			servers: []*remote.Node{n}})
 	}
 	if !strings.Contains(t.command, portMark) {
 		all = hosts
@@ -95,8 +99,8 @@ func (t *clusterRolling) shardsLedFrom(m *machine) []*shard {
 }
 
 // elsewhere returns the shard's nodes that are not on m.
-func (s *shard) elsewhere(m *machine) []*node {
-	return slices.DeleteFunc(s.servers(), func(n *node) bool { return slices.Contains(m.servers, n) })
+func (s *shard) elsewhere(m *machine) []*remote.Node {
+	return slices.DeleteFunc(s.servers(), func(n *remote.Node) bool { return slices.Contains(m.servers, n) })
 }
 
 // checkWithout fails if the cluster could not accept all writes while m is down.
@@ -110,12 +114,12 @@ func (t *clusterRolling) checkWithout(m *machine) error {
 			return fmt.Errorf("no replica outside %s could take over from %s: add one, or put %s into the command if the "+
 				"nodes restart one by one", m.host, s.primary, portMark)
 		}
-		limits, _ := s.primary.record("CONFIG", "GET", "min-slaves-to-write") // CONFIG may be switched off.
+		limits, _ := s.primary.Record("CONFIG", "GET", "min-slaves-to-write") // CONFIG may be switched off.
 		if needed := limits.Int("min-slaves-to-write"); int64(left-1) < needed {
-			return fmt.Errorf("%s needs %s to take writes, and has %d without %s", s.primary, counted(needed, "replica"),
+			return fmt.Errorf("%s needs %s to take writes, and has %d without %s", s.primary, report.Count(needed, "replica"),
 				left-1, m.host)
 		}
-		if err := checkReturn(&s.fleet); err != nil && refusal(err) == "" {
+		if err := checkReturn(&s.fleet); err != nil && remote.Refusal(err) == "" {
 			return err
 		}
 	}
@@ -126,17 +130,17 @@ func (t *clusterRolling) visitNodes(ctx context.Context, m *machine) error {
 	if err := t.checkWithout(m); err != nil { // A replica may have migrated to another shard.
 		return err
 	}
-	isDone := func(n *node) bool {
+	isDone := func(n *remote.Node) bool {
 		return !slices.ContainsFunc(t.left, func(o *machine) bool { return slices.Contains(o.servers, n) })
 	}
 	for _, s := range t.shardsLedFrom(m) {
-		t.addHandBack(&s.fleet, s.probeKey(), func() error { return s.primary.order("CLUSTER", "FAILOVER") })
+		t.addHandBack(&s.fleet, s.probeKey(), func() error { return s.primary.Order("CLUSTER", "FAILOVER") })
 		candidates := s.elsewhere(m)
 		if err := t.promote(ctx, candidates[max(slices.IndexFunc(candidates, isDone), 0)]); err != nil {
 			return err
 		}
 	}
-	at := m.servers[0].target
+	at := m.servers[0].Target
 	if err := t.restart(ctx, m, strings.ReplaceAll(t.command, portMark, strconv.Itoa(at.Port)), at.Host); err != nil {
 		return err
 	}
@@ -144,16 +148,16 @@ func (t *clusterRolling) visitNodes(ctx context.Context, m *machine) error {
 }
 
 // promote makes n the primary of its shard with CLUSTER FAILOVER, which loses no acknowledged write.
-func (t *clusterRolling) promote(ctx context.Context, n *node) error {
+func (t *clusterRolling) promote(ctx context.Context, n *remote.Node) error {
 	var orderedAt time.Time
 	return t.settle(ctx, func() error {
-		if err := t.cluster.healthy(); err != nil || n.info["role"] == "master" {
+		if err := t.cluster.healthy(); err != nil || n.Info["role"] == "master" {
 			return err
 		}
 		if time.Since(orderedAt) > takeOverAgain {
-			t.say("      handing over to %s", n.target.Address())
+			t.say("      handing over to %s", n.Target.Address())
 			orderedAt = time.Now()
-			if err := n.order("CLUSTER", "FAILOVER"); err != nil {
+			if err := n.Order("CLUSTER", "FAILOVER"); err != nil {
 				return err
 			}
 		}

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"valkey/cli/client"
+	"valkey/cli/remote"
+	"valkey/cli/retry"
 	"valkey/cli/sentinels"
 )
 
@@ -36,7 +38,7 @@ type change struct {
 	*runner
 	fleet *fleet
 	// order lists the servers in the order in which they get the value.
-	order       []*node
+	order       []*remote.Node
 	name, value string
 	// trouble is why the fleet was unhealthy before the task began, or nil.
 	trouble error
@@ -46,11 +48,11 @@ type change struct {
 	// isWatched is set if the shard accepted writes before the task began, and so must continue to.
 	isWatched bool
 
-	before map[*node]string
+	before map[*remote.Node]string
 	// touched lists the servers that may have the new value, in the order in which they got it.
-	touched []*node
+	touched []*remote.Node
 	// rewritten lists the servers whose configuration files may have the new value.
-	rewritten []*node
+	rewritten []*remote.Node
 }
 
 // planConfigSet is planConfig under the name "config set". Without a terminal it asks no question, since scripts use
@@ -123,11 +125,11 @@ func (r *runner) prepareChanges(ctx context.Context, name, value string) (within
 	}
 	patientUntil := time.Now().Add(briefTrouble) // All shards share one deadline, as one dead machine affects many.
 	for _, primary := range within.names {
-		c := &change{runner: r, name: name, value: value, before: map[*node]string{}}
+		c := &change{runner: r, name: name, value: value, before: map[*remote.Node]string{}}
 		if err := c.findServers(ctx, primary, time.Until(patientUntil)); err != nil {
 			return within, nil, err
 		}
-		if within.cluster == nil && c.fleet.primary.info["shard_id"] != "" {
+		if within.cluster == nil && c.fleet.primary.Info["shard_id"] != "" {
 			return within, nil, errLateShard(primary)
 		}
 		if err := c.prepare(ctx); err != nil {
@@ -144,18 +146,18 @@ func (c *change) addSteps(p *plan) {
 			p.add(c.awaitStrictSentinels, "wait until the sentinels are ready for strict mode")
 		}
 		p.add(func(ctx context.Context) error { return c.set(ctx, n) }, "set it on %s, which has %s",
-			n.target.Address(), c.show(c.before[n]))
+			n.Target.Address(), c.show(c.before[n]))
 	}
 	for _, n := range c.order {
-		if n.info["config_file"] != "" {
-			p.add(func(ctx context.Context) error { return c.rewrite(ctx, n) }, "rewrite the file of %s", n.target.Address())
+		if n.Info["config_file"] != "" {
+			p.add(func(ctx context.Context) error { return c.rewrite(ctx, n) }, "rewrite the file of %s", n.Target.Address())
 		}
 	}
 }
 
 func (c *change) addNotes(p *plan) {
 	for _, n := range c.order {
-		if n.info["config_file"] == "" {
+		if n.Info["config_file"] == "" {
 			p.note("%s has no configuration file, and loses the value when it restarts", n)
 		}
 	}
@@ -176,8 +178,8 @@ func (c *change) addDoubts(p *plan) {
 	}
 }
 
-// checkWrites tests that the primary accepts writes. A refusal that the new value has likely caused is returned as a
-// finalError, so that the value is undone at once. Other refusals are retried: strict mode needs a moment to start, and
+// checkWrites tests that the primary accepts writes. A refusal that the new value has likely caused is marked as
+// final, so that the value is undone at once. Other refusals are retried: strict mode needs a moment to start, and
 // a primary at its memory limit refuses some writes whatever is being set.
 func (c *change) checkWrites() error {
 	err := c.fleet.checkWrites(probeKey)
@@ -185,8 +187,8 @@ func (c *change) checkWrites() error {
 	if strings.HasPrefix(c.name, "maxmemory") {
 		codes = append(codes, "OOM")
 	}
-	if slices.ContainsFunc(codes, func(code client.Code) bool { return code.In(refusal(err)) }) {
-		return finalError{err}
+	if slices.ContainsFunc(codes, func(code client.Code) bool { return code.In(remote.Refusal(err)) }) {
+		return retry.Final(err)
 	}
 	return err
 }
@@ -235,11 +237,11 @@ func (c *change) findServers(ctx context.Context, name string, patience time.Dur
 		if c.fleet, err = c.locate(name); err != nil {
 			return err
 		}
-		if c.fleet.isLeaderless() && each(c.fleet.replicas, (*node).refresh) == nil {
+		if c.fleet.isLeaderless() && remote.Each(c.fleet.replicas, (*remote.Node).Refresh) == nil {
 			c.leaveOut(c.fleet.primary, silent)
 			return nil
 		}
-		if err := errors.Join(c.fleet.checkPrimary(), each(c.fleet.replicas, (*node).refresh)); err != nil {
+		if err := errors.Join(c.fleet.checkPrimary(), remote.Each(c.fleet.replicas, (*remote.Node).Refresh)); err != nil {
 			return err
 		}
 		return c.addUnlisted(c.fleet)
@@ -249,7 +251,7 @@ func (c *change) findServers(ctx context.Context, name string, patience time.Dur
 // isLeaderless reports whether the primary is down, and none of its replicas is going to replace it.
 func (f *fleet) isLeaderless() bool {
 	stuck := sentinels.Obstacle(f.record) != "" || !f.confirmed
-	return stuck && len(f.replicas) > 0 && sentinels.Unreachable(f.record) && f.primary.isSilent()
+	return stuck && len(f.replicas) > 0 && sentinels.Unreachable(f.record) && f.primary.IsSilent()
 }
 
 func (c *change) prepare(ctx context.Context) error {
@@ -262,8 +264,8 @@ func (c *change) prepare(ctx context.Context) error {
 	default:
 		c.order = append(slices.Clone(c.fleet.replicas), c.fleet.primary)
 	}
-	if err := each(c.order, func(n *node) error {
-		value, known, err := n.directive(c.name)
+	if err := remote.Each(c.order, func(n *remote.Node) error {
+		value, known, err := n.Directive(c.name)
 		if err == nil && !known {
 			return fmt.Errorf("%s has no directive %q", n, c.name)
 		}
@@ -282,17 +284,17 @@ func (c *change) show(value string) string {
 	return strconv.Quote(value)
 }
 
-func (c *change) set(ctx context.Context, n *node) error {
-	err := n.order("CONFIG", "SET", c.name, c.value)
-	if refusal(err) == "" { // Without a reply, the value may have been set.
+func (c *change) set(ctx context.Context, n *remote.Node) error {
+	err := n.Order("CONFIG", "SET", c.name, c.value)
+	if remote.Refusal(err) == "" { // Without a reply, the value may have been set.
 		c.touched = append(c.touched, n)
 	}
 	if err != nil {
 		return err
 	}
-	newcomer := n.another() // Test a new connection, keeping the old one to undo a value that locks clients out.
-	defer newcomer.close()
-	if err := newcomer.refresh(); err != nil {
+	newcomer := n.Another() // Test a new connection, keeping the old one to undo a value that locks clients out.
+	defer newcomer.Close()
+	if err := newcomer.Refresh(); err != nil {
 		return fmt.Errorf("with this value a new connection fails: %w", err)
 	}
 	// Wait for the AOF, so that a lack of disk space shows before the next server is changed. Also, a server that
@@ -314,7 +316,7 @@ func (c *change) awaitStrictSentinels(ctx context.Context) error {
 		if f.record["sync-lease"] == "" {
 			return fmt.Errorf("%s has not seen a strict server, or does not know the mode", f.asked)
 		}
-		verdict, err := f.asked.repeatable("SENTINEL", "CKQUORUM", f.name)
+		verdict, err := f.asked.Repeatable("SENTINEL", "CKQUORUM", f.name)
 		if err == nil && (client.SyncOlderSentinel.In(verdict.Str) || client.SyncWaits.In(verdict.Str)) {
 			return fmt.Errorf("%s: %s", f.asked, verdict.Str)
 		}
@@ -322,25 +324,25 @@ func (c *change) awaitStrictSentinels(ctx context.Context) error {
 	})
 }
 
-func (c *change) rewrite(ctx context.Context, n *node) error {
-	err := n.order("CONFIG", "REWRITE")
-	if refusal(err) == "" {
+func (c *change) rewrite(ctx context.Context, n *remote.Node) error {
+	err := n.Order("CONFIG", "REWRITE")
+	if remote.Refusal(err) == "" {
 		c.rewritten = append(c.rewritten, n)
 		return err
 	}
 	// The file may be read-only, or on the full disk that the new value is meant to relieve.
-	c.say("Note: %s loses the value when it restarts: %v", n.target.Address(), err)
+	c.say("Note: %s loses the value when it restarts: %v", n.Target.Address(), err)
 	return c.confirm(ctx, "Keep the value all the same?")
 }
 
 // undo restores each server's previous value, and returns a description of the resulting state.
 func (all changes) undo() string {
-	var touched []*node
+	var touched []*remote.Node
 	for _, c := range all {
 		touched = append(touched, c.touched...)
 	}
 	if all[0].lease.check() != nil && len(touched) > 0 {
-		return "NOT undone, as another task has taken over: " + addresses(touched) + " may have the new value"
+		return "NOT undone, as another task has taken over: " + remote.Addresses(touched) + " may have the new value"
 	}
 	var failures []string
 	for _, c := range slices.Backward(all) {
@@ -354,9 +356,9 @@ func (all changes) undo() string {
 
 func (c *change) undo() (failures []string) {
 	for _, n := range slices.Backward(c.touched) {
-		err := n.order("CONFIG", "SET", c.name, c.before[n])
+		err := n.Order("CONFIG", "SET", c.name, c.before[n])
 		if err == nil && slices.Contains(c.rewritten, n) {
-			err = n.order("CONFIG", "REWRITE")
+			err = n.Order("CONFIG", "REWRITE")
 		}
 		if err != nil {
 			failures = append(failures, fmt.Sprintf("NOT undone: %v. Its value was %s", err, c.show(c.before[n])))

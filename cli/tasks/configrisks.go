@@ -6,6 +6,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"valkey/cli/remote"
+	"valkey/cli/report"
 )
 
 // This file predicts the harm that a new value would do, so that a dry run shows it and no client suffers it. Harm that
@@ -31,7 +34,7 @@ func (c *change) checkValue(ctx context.Context) error {
 		}
 		return c.checkStrictStart(n)
 	case "maxclients":
-		if err := each(c.order, func(server *node) error { return c.checkClients(server, n) }); err != nil {
+		if err := remote.Each(c.order, func(server *remote.Node) error { return c.checkClients(server, n) }); err != nil {
 			return err
 		}
 		return c.checkReserve()
@@ -45,20 +48,20 @@ func (c *change) checkValue(ctx context.Context) error {
 	return nil
 }
 
-func mayBeInSync(replica *node) bool {
-	return isLinked(replica) && replica.info.Int("slave_priority") > 0
+func mayBeInSync(replica *remote.Node) bool {
+	return isLinked(replica) && replica.Info.Int("slave_priority") > 0
 }
 
 // checkReplicas fails if the fleet has fewer replicas than the needed number. When that number is being raised, only
 // replicas that pass able count. When it is being lowered, all count, since that may be a step towards a cure.
-func (c *change) checkReplicas(needed int64, able func(*node) bool) error {
+func (c *change) checkReplicas(needed int64, able func(*remote.Node) bool) error {
 	replicas := slices.Clone(c.fleet.replicas)
 	if c.lacksPrimary() {
 		replicas = replicas[1:] // One replica will have to become the primary.
 	} else if before, _ := strconv.ParseInt(c.before[c.fleet.primary], 10, 64); needed > before {
-		replicas = slices.DeleteFunc(replicas, func(n *node) bool { return !able(n) })
+		replicas = slices.DeleteFunc(replicas, func(n *remote.Node) bool { return !able(n) })
 	}
-	has := counted(len(replicas), "replica")
+	has := report.Count(len(replicas), "replica")
 	if needed > int64(len(replicas)) {
 		return fmt.Errorf("%s %d would stop all writes: %s has %s to count on", c.name, needed, c.fleet.name, has)
 	}
@@ -75,7 +78,7 @@ func (c *change) checkStrictStart(needed int64) error {
 	if !c.fleet.confirmed {
 		return fmt.Errorf("strict mode would serve nothing, as %s", noMajority)
 	}
-	if i := slices.IndexFunc(c.absent, func(n *node) bool { return n.kind == "server" }); i >= 0 {
+	if i := slices.IndexFunc(c.absent, func(n *remote.Node) bool { return n.Kind == "server" }); i >= 0 {
 		return fmt.Errorf("%s %s, and strict mode would serve nothing until it does: start it, or run forget-retired "+
 			"if it is gone for good", c.absent[i], silent)
 	}
@@ -83,12 +86,12 @@ func (c *change) checkStrictStart(needed int64) error {
 	return nil
 }
 
-func (c *change) checkClients(server *node, limit int64) error {
-	has := server.info.Int("connected_clients") + server.info.Int("connected_slaves")
-	if limit > 0 && limit <= has && limit < server.info.Int("maxclients") {
+func (c *change) checkClients(server *remote.Node, limit int64) error {
+	has := server.Info.Int("connected_clients") + server.Info.Int("connected_slaves")
+	if limit > 0 && limit <= has && limit < server.Info.Int("maxclients") {
 		return fmt.Errorf("with maxclients %d a new connection fails: %s has %d", limit, server, has)
 	}
-	c.checked("%s has %s", server, counted(has, "connection"))
+	c.checked("%s has %s", server, report.Count(has, "connection"))
 	return nil
 }
 
@@ -99,8 +102,8 @@ func (c *change) checkMemory() error {
 		return nil
 	}
 	const nearlyFullPercent = 95
-	info := c.fleet.primary.info
-	used, limit, policy := countedMemory(c.fleet.primary), info.Int("maxmemory"), info["maxmemory_policy"]
+	info := c.fleet.primary.Info
+	used, limit, policy := c.fleet.primary.CountedMemory(), info.Int("maxmemory"), info["maxmemory_policy"]
 	if c.name == "maxmemory" {
 		limit = memoryBytes(c.value)
 	} else {
@@ -108,7 +111,7 @@ func (c *change) checkMemory() error {
 	}
 	isLowered := limit < info.Int("maxmemory") || info.Int("maxmemory") == 0
 	stopsEvicting := policy == "noeviction" && policy != info["maxmemory_policy"]
-	usage := fmt.Sprintf("the primary uses %s, so a limit of %s", size(used), size(limit))
+	usage := fmt.Sprintf("the primary uses %s, so a limit of %s", report.Size(used), report.Size(limit))
 	switch {
 	case limit == 0 || !isLowered && !stopsEvicting:
 	case limit < used && policy == "noeviction":
@@ -134,9 +137,9 @@ func memoryBytes(value string) int64 {
 // checkFiles checks the disk of each server that, with the new value, would refuse writes if persistence failed. A
 // replica that fails to save exits, so that harm could not be undone afterwards.
 func (c *change) checkFiles(ctx context.Context) error {
-	beginners := slices.DeleteFunc(slices.Clone(c.order), func(n *node) bool { return !c.beginsToNeedDisk(n) })
+	beginners := slices.DeleteFunc(slices.Clone(c.order), func(n *remote.Node) bool { return !c.beginsToNeedDisk(n) })
 	for _, n := range beginners {
-		if c.name != "appendonly" && n.info["rdb_last_bgsave_status"] == "err" {
+		if c.name != "appendonly" && n.Info["rdb_last_bgsave_status"] == "err" {
 			return fmt.Errorf("the last save of %s has failed, so it would refuse writes: check its disk, and run BGSAVE", n)
 		}
 	}
@@ -156,7 +159,7 @@ func (c *change) checkFiles(ctx context.Context) error {
 
 // beginsToNeedDisk reports whether the new value makes n's writes depend on its disk. A failed dump stops writes only
 // if both save and stop-writes-on-bgsave-error are on.
-func (c *change) beginsToNeedDisk(n *node) bool {
+func (c *change) beginsToNeedDisk(n *remote.Node) bool {
 	isOff := func(value string) bool { return value == "" || strings.EqualFold(value, "no") }
 	if isOff(c.value) || !isOff(c.before[n]) {
 		return false
@@ -166,7 +169,7 @@ func (c *change) beginsToNeedDisk(n *node) bool {
 		return true
 	}
 	// If the server does not reveal the partner directive, assume that it is on.
-	value, known, _ := n.directive(partners[c.name])
+	value, known, _ := n.Directive(partners[c.name])
 	return !known || !isOff(value)
 }
 
@@ -174,9 +177,9 @@ func (c *change) beginsToNeedDisk(n *node) bool {
 // beside the previous one. A server that has saved or loaded data may already have the first on disk, but no command
 // reveals that. For such a server, room for one is accepted with a warning.
 func (c *change) repeatedDumps(dump need) need {
-	return func(n *node, free int64) int64 {
+	return func(n *remote.Node, free int64) int64 {
 		one := dump(n, free/2)
-		mayHaveDump := n.info.Int("rdb_saves") > 0 || n.info.Int("rdb_last_load_keys_loaded") > 0
+		mayHaveDump := n.Info.Int("rdb_saves") > 0 || n.Info.Int("rdb_last_load_keys_loaded") > 0
 		if !mayHaveDump || free >= 2*one {
 			return 2 * one
 		}

@@ -5,6 +5,10 @@ import (
 	"context"
 	"errors"
 	"slices"
+
+	"valkey/cli/remote"
+	"valkey/cli/report"
+	"valkey/cli/retry"
 )
 
 // syncsMax is how many full syncs per replica a restore tolerates before it gives up, since writes are refused
@@ -13,7 +17,7 @@ const syncsMax = 3
 
 // laggard is a replica that lacks the restored data.
 type laggard struct {
-	*node
+	*remote.Node
 	cause error
 	// isFull is set if the replica's disk cannot hold the data, so waiting is of no use.
 	isFull bool
@@ -26,18 +30,18 @@ type laggard struct {
 // can serve without them.
 func (u *upload) awaitCopies(ctx context.Context) error {
 	f := u.fleet
-	if err := f.primary.refresh(); err != nil {
+	if err := f.primary.Refresh(); err != nil {
 		return err
 	}
-	limit := f.primary.info.Int("sync_full") + syncsMax*int64(len(f.replicas))
+	limit := f.primary.Info.Int("sync_full") + syncsMax*int64(len(f.replicas))
 	err := u.settle(ctx, func() error {
 		if err := u.checkHistory(); err != nil {
 			return err
 		}
 		u.findLaggards()
 		err := u.obstacleOfLaggards()
-		if err != nil && f.primary.info.Int("sync_full") > limit {
-			return final("full syncs keep failing: %w; see its log", err)
+		if err != nil && f.primary.Info.Int("sync_full") > limit {
+			return retry.Finalf("full syncs keep failing: %w; see its log", err)
 		}
 		return err
 	})
@@ -53,7 +57,7 @@ func (u *upload) checkHistory() error {
 		return err
 	}
 	if len(f.replicas) > 0 && positionOf(f.primary).id != u.status["replid"] {
-		return final("%s no longer has the restored history", f.primary)
+		return retry.Finalf("%s no longer has the restored history", f.primary)
 	}
 	return nil
 }
@@ -61,14 +65,14 @@ func (u *upload) checkHistory() error {
 func (u *upload) findLaggards() {
 	u.laggards = nil
 	for _, n := range u.fleet.replicas {
-		l := laggard{node: n, cause: u.fleet.checkReplica(n)}
+		l := laggard{Node: n, cause: u.fleet.checkReplica(n)}
 		if l.cause == nil {
 			continue
 		}
 		// Check the disk only between syncs: a running one has used up some space, and a finished one needs no more.
-		isWaiting := n.info["master_sync_in_progress"] == "0" && n.info["master_replid"] != u.status["replid"]
-		if isWaiting && !n.suspect {
-			free, err := n.repeatable("LOADRDB", spaceForData)
+		isWaiting := n.Info["master_sync_in_progress"] == "0" && n.Info["master_replid"] != u.status["replid"]
+		if isWaiting && !n.Suspect {
+			free, err := n.Repeatable("LOADRDB", spaceForData)
 			if l.isFull = err == nil && free.Int != noLimit && free.Int < u.input.Bytes; l.isFull {
 				l.free = free.Int
 				l.cause = errors.New(describeRoom(n.String(), free.Int, u.input.Bytes))
@@ -83,11 +87,11 @@ func (u *upload) findLaggards() {
 func (u *upload) obstacleOfLaggards() error {
 	var hopeful, hopeless error
 	for _, l := range u.laggards {
-		if _, busy := errors.AsType[busyError](l.cause); busy {
+		if retry.IsBusy(l.cause) {
 			return l.cause
 		}
 		if l.isFull {
-			hopeless = finalError{errors.Join(hopeless, l.cause)}
+			hopeless = retry.Final(errors.Join(hopeless, l.cause))
 		} else {
 			hopeful = l.cause
 		}
@@ -102,9 +106,9 @@ func (u *upload) leaveOutLaggards() bool {
 		return false
 	}
 	for _, l := range u.laggards {
-		u.leaveOut(l.node, "lacks the restored data")
-		u.say("Note: %s is left out, and takes a full sync when it can: %v", l.target.Address(), l.cause)
-		u.fleet.replicas = slices.DeleteFunc(u.fleet.replicas, func(n *node) bool { return n == l.node })
+		u.leaveOut(l.Node, "lacks the restored data")
+		u.say("Note: %s is left out, and takes a full sync when it can: %v", l.Target.Address(), l.cause)
+		u.fleet.replicas = slices.DeleteFunc(u.fleet.replicas, func(n *remote.Node) bool { return n == l.Node })
 	}
 	u.laggards = nil
 	return true
@@ -116,7 +120,7 @@ func (u *upload) copies() int64 { return int64(len(u.fleet.replicas) - len(u.lag
 func (u *upload) copiesForWrites() int64 {
 	// CONFIG may be disabled on the server. An error then leaves only the number from INFO.
 	needed, _ := replicasForWrites(u.fleet.primary)
-	return max(needed, u.fleet.primary.info.Int("min_sync_replicas"))
+	return max(needed, u.fleet.primary.Info.Int("min_sync_replicas"))
 }
 
 // checkStranded fails if writes cannot resume after the restore, because they need replicas whose disks cannot hold the
@@ -124,12 +128,12 @@ func (u *upload) copiesForWrites() int64 {
 // sync. A fleet in strict mode always passes, since its sentinels fail over to the former data.
 func (u *upload) checkStranded() error {
 	full := slices.DeleteFunc(slices.Clone(u.laggards), func(l laggard) bool { return !l.isFull })
-	if len(full) == 0 || u.fleet.primary.info.Int("min_sync_replicas") > 0 {
+	if len(full) == 0 || u.fleet.primary.Info.Int("min_sync_replicas") > 0 {
 		return nil
 	}
 	if needed := u.copiesForWrites(); int64(len(u.fleet.replicas)-len(full)) < needed {
-		return final("%s needs %s with the data: make room on their disks, or lower min-replicas-to-write",
-			u.fleet.primary, counted(needed, "replica"))
+		return retry.Finalf("%s needs %s with the data: make room on their disks, or lower min-replicas-to-write",
+			u.fleet.primary, report.Count(needed, "replica"))
 	}
 	return nil
 }

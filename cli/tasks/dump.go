@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"valkey/cli/manual"
+	"valkey/cli/remote"
+	"valkey/cli/report"
 	"valkey/cli/sentinels"
 	"valkey/store/rdb"
 	"valkey/store/rdb/rdbcheck"
@@ -33,11 +35,11 @@ type dump struct {
 }
 
 func (d *dump) String() string {
-	text := counted(d.Keys(), "key")
+	text := report.Count(d.Keys(), "key")
 	if d.Functions() > 0 {
-		text += ", " + counted(d.Functions(), "function library")
+		text += ", " + report.Count(d.Functions(), "function library")
 	}
-	return text + ", " + size(d.Bytes)
+	return text + ", " + report.Size(d.Bytes)
 }
 
 // taken returns the formatted time of the dump's data. It prefers point-in-time to ctime, since a dump made from an AOF
@@ -48,13 +50,6 @@ func (d *dump) taken() string {
 		return "an unknown time"
 	}
 	return time.Unix(seconds, 0).Format("2006-01-02 15:04:05 MST")
-}
-
-func size(bytes int64) string {
-	if bytes < 1<<20 {
-		return counted(bytes, "byte")
-	}
-	return fmt.Sprintf("%.1f MiB", float64(bytes)/(1<<20))
 }
 
 // meter is a reader that counts bytes and prints progress. It fails with errInterrupted once ctx is cancelled.
@@ -68,12 +63,12 @@ type meter struct {
 
 func (m *meter) Read(b []byte) (int, error) {
 	if m.ctx.Err() != nil {
-		return 0, errInterrupted
+		return 0, report.ErrInterrupted
 	}
 	n, err := m.from.Read(b)
 	m.bytes += int64(n)
 	m.r.metered.Add(int64(n))
-	m.r.progress("%s %s", m.verb, size(m.bytes))
+	m.r.progress("%s %s", m.verb, report.Size(m.bytes))
 	return n, err
 }
 
@@ -116,7 +111,7 @@ func inspect(name string, from io.Reader) (*dump, error) {
 func (r *runner) verify(ctx context.Context, name string, f io.ReaderAt) (*dump, error) {
 	d, err := inspect(name, &meter{r: r, ctx: ctx, from: whole(f), verb: "checked"})
 	if ctx.Err() != nil {
-		return nil, errInterrupted
+		return nil, report.ErrInterrupted
 	}
 	return d, err
 }
@@ -138,8 +133,8 @@ type streamPosition struct {
 	offset int64
 }
 
-func positionOf(primary *node) streamPosition {
-	return streamPosition{primary.info["master_replid"], primary.info.Int("master_repl_offset")}
+func positionOf(primary *remote.Node) streamPosition {
+	return streamPosition{primary.Info["master_replid"], primary.Info.Int("master_repl_offset")}
 }
 
 // reaches fails if the dump may lack writes made before position p. A dump without a replication id, as from a server
@@ -157,50 +152,52 @@ func (d *dump) reaches(p streamPosition) error {
 }
 
 // fetch downloads a dump from server with SYNC, over a separate connection.
-func (r *runner) fetch(ctx context.Context, server *node, to io.Writer) error {
-	n := server.another()
-	defer n.close()
+func (r *runner) fetch(ctx context.Context, server *remote.Node, to io.Writer) error {
+	n := server.Another()
+	defer n.Close()
 	// A client that announces no version may get an older RDB format, which lacks some types.
 	options := [][2]string{{"capa", "eof"}, {"capa", "stale-dump"}, {"version", manual.Version}}
 	if !closesEarly(n) {
 		options = append(options, [2]string{"rdb-only", "1"})
 	}
 	for _, option := range options {
-		if _, err := n.do("REPLCONF", option[0], option[1]); err != nil && !(option[0] == "version" && n.conn != nil) {
+		if _, err := n.Do("REPLCONF", option[0], option[1]); err != nil && !(option[0] == "version" && n.Conn != nil) {
 			return err
 		}
 	}
-	conn := n.conn
+	conn := n.Conn
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 	conn.Queue("SYNC")
 	if err := errors.Join(conn.SetDeadline(time.Now().Add(r.timeout)), conn.Flush()); err != nil {
-		return n.broken(err)
+		return n.Broken(err)
 	}
 	snapshot, err := conn.AwaitSnapshot(func(string) {})
 	if err != nil {
-		return n.broken(err)
+		return n.Broken(err)
 	}
 	from := &meter{r: r, ctx: ctx, from: patientReader{n, min(transferSilenceMax, r.timeout)}, verb: "received"}
 	_, err = snapshot.CopyTo(to, from)
 	if _, ofFile := errors.AsType[*fs.PathError](err); err != nil && !ofFile {
-		return n.broken(err)
+		return n.Broken(err)
 	}
 	return err
 }
 
 // closesEarly reports whether n may truncate a dump by closing the connection right after it, as release 0.4.0 does
 // with TLS. Such a server is asked without rdb-only, so that it leaves the connection open.
-func closesEarly(n *node) bool { return n.target.TLS && lacksStep(n.order("LOADRDB", "FITS", "0")) }
+func closesEarly(n *remote.Node) bool {
+	return n.Target.TLS && lacksStep(n.Order("LOADRDB", "FITS", "0"))
+}
 
 // patientReader reads a node's raw stream, with silence as the timeout of each read.
 type patientReader struct {
-	n       *node
+	n       *remote.Node
 	silence time.Duration
 }
 
 func (p patientReader) Read(b []byte) (int, error) {
-	if err := p.n.conn.SetDeadline(time.Now().Add(p.silence)); err != nil {
+	if err := p.n.Conn.SetDeadline(time.Now().Add(p.silence)); err != nil {
 		return 0, err
 	}
-	return p.n.conn.Raw().Read(b)
+	return p.n.Conn.Raw().Read(b)
 }

@@ -7,12 +7,13 @@ import (
 	"testing"
 
 	"valkey/cli/client"
+	"valkey/cli/remote"
 	"valkey/frontend/resp"
 )
 
 // fakeNode starts a fake server or sentinel on loopback. It passes each command to answer as one line of text, and
 // sends back the result, which must be in RESP.
-func fakeNode(t *testing.T, kind string, answer func(command string) string) *node {
+func fakeNode(t *testing.T, kind string, answer func(command string) string) *remote.Node {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
@@ -34,10 +35,10 @@ func fakeNode(t *testing.T, kind string, answer func(command string) string) *no
 			running.Go(func() { serve(conn) }) // The goroutine ends with the connection.
 		}
 	})
-	n := &node{kind: kind, target: client.Local()}
-	n.target.Port = l.Addr().(*net.TCPAddr).Port
+	n := &remote.Node{Kind: kind, Target: client.Local()}
+	n.Target.Port = l.Addr().(*net.TCPAddr).Port
 	t.Cleanup(func() {
-		n.close()
+		n.Close()
 		l.Close()
 		running.Wait()
 	})

@@ -5,6 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+
+	"valkey/cli/remote"
+	"valkey/cli/retry"
 )
 
 // This file makes a failed restore fall back to the pre-restore data, if writes need replicas whose disks cannot hold
@@ -21,7 +24,7 @@ const logRoomMin = 256 << 10
 // them.
 func (u *upload) canFallBack() bool {
 	isHeld := u.owner != nil && u.refresh() == nil
-	mayBeChosen := func(n *node) bool { return n.kind == "server" && !n.isSilent() }
+	mayBeChosen := func(n *remote.Node) bool { return n.Kind == "server" && !n.IsSilent() }
 	if !isHeld || u.copies() > 0 || u.checkStranded() == nil || slices.ContainsFunc(u.absent, mayBeChosen) {
 		return false
 	}
@@ -29,10 +32,10 @@ func (u *upload) canFallBack() bool {
 }
 
 func (u *upload) couldLeadWithFormerData(l laggard) bool {
-	if !l.isFull || l.refresh() != nil || l.info["aof_enabled"] == "1" && l.free < logRoomMin {
+	if !l.isFull || l.Refresh() != nil || l.Info["aof_enabled"] == "1" && l.free < logRoomMin {
 		return false
 	}
-	at := positionOf(l.node)
+	at := positionOf(l.Node)
 	return at.id == u.heldAt.id && at.offset >= u.heldAt.offset
 }
 
@@ -69,7 +72,7 @@ func (s *restore) forceFailover() error {
 	case !v.confirmed:
 		return errors.New(noMajority)
 	}
-	_, err = v.asked.do("SENTINEL", "FAILOVER", s.pauses[0], "FORCE")
+	_, err = v.asked.Do("SENTINEL", "FAILOVER", s.pauses[0], "FORCE")
 	return err
 }
 
@@ -77,15 +80,15 @@ func (s *restore) forceFailover() error {
 func (u *upload) checkFallenBack() error {
 	_ = u.refresh() // Keep the upload alive, so that writes stay blocked until the failover closes its connection.
 	f := u.fleet
-	if err := each(f.servers(), (*node).refresh); err != nil {
+	if err := remote.Each(f.servers(), (*remote.Node).Refresh); err != nil {
 		return err
 	}
-	leads := func(n *node) bool { return n.info["role"] == "master" }
+	leads := func(n *remote.Node) bool { return n.Info["role"] == "master" }
 	switch i := slices.IndexFunc(f.replicas, leads); {
 	case i < 0 || leads(f.primary):
 		return fmt.Errorf("%s is still a primary", f.primary)
-	case f.replicas[i].info["master_replid2"] != u.heldAt.id:
-		return final("%s leads with other data", f.replicas[i])
+	case f.replicas[i].Info["master_replid2"] != u.heldAt.id:
+		return retry.Finalf("%s leads with other data", f.replicas[i])
 	}
 	return nil
 }

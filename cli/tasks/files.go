@@ -5,19 +5,21 @@ import (
 	"fmt"
 
 	"valkey/cli/client"
+	"valkey/cli/remote"
+	"valkey/cli/retry"
 )
 
 // awaitLog waits until n has no AOF rewrite running or scheduled. Until then, a restart could load older data.
-func (r *runner) awaitLog(ctx context.Context, n *node) error {
+func (r *runner) awaitLog(ctx context.Context, n *remote.Node) error {
 	return r.await(ctx, func() error {
-		switch err := n.refresh(); {
+		switch err := n.Refresh(); {
 		case err != nil:
 			return err
-		case n.info["aof_enabled"] != "1":
+		case n.Info["aof_enabled"] != "1":
 			return nil
-		case n.info["aof_rewrite_in_progress"] != "1" && n.info["aof_last_bgrewrite_status"] != "ok":
-			return final("%s cannot write its AOF: check its disk, and see its log", n)
-		case n.info["aof_rewrite_in_progress"] == "1", n.info["aof_rewrite_scheduled"] == "1":
+		case n.Info["aof_rewrite_in_progress"] != "1" && n.Info["aof_last_bgrewrite_status"] != "ok":
+			return retry.Finalf("%s cannot write its AOF: check its disk, and see its log", n)
+		case n.Info["aof_rewrite_in_progress"] == "1", n.Info["aof_rewrite_scheduled"] == "1":
 			return fmt.Errorf("%s is rewriting its AOF", n)
 		}
 		return nil
@@ -26,30 +28,30 @@ func (r *runner) awaitLog(ctx context.Context, n *node) error {
 
 // writeFiles waits until n's AOF and dump hold its current data, running BGSAVE if needed. It saves no dump on a server
 // that keeps none.
-func (r *runner) writeFiles(ctx context.Context, n *node) error {
+func (r *runner) writeFiles(ctx context.Context, n *remote.Node) error {
 	if err := r.awaitLog(ctx, n); err != nil {
 		return err
 	}
-	points, _, err := n.directive("save")
-	withoutConfig := refusal(err) != "" // If CONFIG is refused, save anyway: a stale dump would be worse.
-	if keepsDump := points != "" || n.info.Int("rdb_saves") > 0 || withoutConfig; !keepsDump {
+	points, _, err := n.Directive("save")
+	withoutConfig := remote.Refusal(err) != "" // If CONFIG is refused, save anyway: a stale dump would be worse.
+	if keepsDump := points != "" || n.Info.Int("rdb_saves") > 0 || withoutConfig; !keepsDump {
 		return err
 	}
 	begun := false
 	return r.await(ctx, func() error {
-		switch err := n.refresh(); {
+		switch err := n.Refresh(); {
 		case err != nil:
 			return err
-		case n.info["rdb_bgsave_in_progress"] == "1":
+		case n.Info["rdb_bgsave_in_progress"] == "1":
 			return fmt.Errorf("%s is saving its dump", n)
-		case begun && n.info["rdb_last_bgsave_status"] != "ok":
-			return final("%s cannot save its dump: check its disk, and see its log", n)
-		case begun, n.info["rdb_changes_since_last_save"] == "0":
+		case begun && n.Info["rdb_last_bgsave_status"] != "ok":
+			return retry.Finalf("%s cannot save its dump: check its disk, and see its log", n)
+		case begun, n.Info["rdb_changes_since_last_save"] == "0":
 			return nil
 		}
-		_, err := n.do("BGSAVE")
-		if err != nil && !client.SnapshotRunning.In(refusal(err)) {
-			return finalError{err}
+		_, err := n.Do("BGSAVE")
+		if err != nil && !client.SnapshotRunning.In(remote.Refusal(err)) {
+			return retry.Final(err)
 		}
 		begun = err == nil
 		return fmt.Errorf("%s is saving its dump", n)

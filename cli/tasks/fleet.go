@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"valkey/cli/client"
+	"valkey/cli/remote"
+	"valkey/cli/retry"
 	"valkey/cli/sentinels"
 	"valkey/frontend/resp"
 )
@@ -15,17 +17,17 @@ import (
 // fleet is a primary and its replicas, as a sentinel listed them at one moment.
 type fleet struct {
 	name     string
-	primary  *node
-	replicas []*node
+	primary  *remote.Node
+	replicas []*remote.Node
 	view
 }
 
 // servers returns the primary, followed by the replicas.
-func (f *fleet) servers() []*node { return append([]*node{f.primary}, f.replicas...) }
+func (f *fleet) servers() []*remote.Node { return append([]*remote.Node{f.primary}, f.replicas...) }
 
 // view is what one sentinel says of a primary.
 type view struct {
-	asked       *node
+	asked       *remote.Node
 	record      sentinels.Row
 	replicaRows []sentinels.Row
 	// peerRows are the records of the other sentinels.
@@ -36,15 +38,15 @@ type view struct {
 
 // local runs a SENTINEL query with the LOCAL prefix, and without it if that is refused. One of our sentinels that has
 // lost its majority may answer only with LOCAL.
-func local(sentinel *node, args ...string) (resp.Value, error) {
-	v, err := sentinel.repeatable(append([]string{"SENTINEL", "LOCAL"}, args...)...)
-	if refusal(err) != "" {
-		return sentinel.repeatable(append([]string{"SENTINEL"}, args...)...)
+func local(sentinel *remote.Node, args ...string) (resp.Value, error) {
+	v, err := sentinel.Repeatable(append([]string{"SENTINEL", "LOCAL"}, args...)...)
+	if remote.Refusal(err) != "" {
+		return sentinel.Repeatable(append([]string{"SENTINEL"}, args...)...)
 	}
 	return v, err
 }
 
-func viewOf(sentinel *node, name string) (view, error) {
+func viewOf(sentinel *remote.Node, name string) (view, error) {
 	var replies [3]resp.Value
 	for i, query := range []string{"MASTER", "REPLICAS", "SENTINELS"} {
 		var err error
@@ -67,7 +69,7 @@ func (v *view) dropRetired() {
 	if !slices.ContainsFunc(v.peerRows, isDown) {
 		return
 	}
-	reply, _ := v.asked.repeatable("SENTINEL", "QUORUM", "MEMBERS") // Valkey's sentinels have no group.
+	reply, _ := v.asked.Repeatable("SENTINEL", "QUORUM", "MEMBERS") // Valkey's sentinels have no group.
 	roles, voters := map[string]string{}, 0
 	for _, member := range sentinels.Rows(reply) {
 		roles[member["id"]] = member["role"]
@@ -110,18 +112,18 @@ func (r *runner) latestView(name string) (latest view, first error) {
 const noMajority = "no majority of the sentinels confirms the primary"
 
 // hasMajority reports whether s is in contact with a majority, and so would know of a failover.
-func hasMajority(s *node, name string) bool {
-	status, _ := s.record("SENTINEL", "QUORUM", "STATUS") // Valkey's sentinels refuse it.
+func hasMajority(s *remote.Node, name string) bool {
+	status, _ := s.Record("SENTINEL", "QUORUM", "STATUS") // Valkey's sentinels refuse it.
 	return sentinels.HasMajority(status, func() ([]sentinels.Row, error) {
 		v, err := local(s, "SENTINELS", name)
 		return sentinels.Rows(v), err
 	})
 }
 
-func notWatched(err error) bool { return client.NoSuchPrimary.In(refusal(err)) }
+func notWatched(err error) bool { return client.NoSuchPrimary.In(remote.Refusal(err)) }
 
 // anySentinel calls try on each sentinel in turn, until a call succeeds. If none does, it returns the first error.
-func (r *runner) anySentinel(try func(*node) error) (first error) {
+func (r *runner) anySentinel(try func(*remote.Node) error) (first error) {
 	for _, s := range r.presentSentinels() {
 		err := try(s)
 		if err == nil {
@@ -134,7 +136,7 @@ func (r *runner) anySentinel(try func(*node) error) (first error) {
 
 // watched returns the sorted names of all primaries that the sentinels watch.
 func (r *runner) watched() (names []string, err error) {
-	err = r.anySentinel(func(s *node) error {
+	err = r.anySentinel(func(s *remote.Node) error {
 		v, err := local(s, "MASTERS")
 		for _, p := range sentinels.Rows(v) {
 			names = append(names, p["name"])
@@ -154,7 +156,7 @@ func (r *runner) chosen() ([]string, error) {
 	if name == "" {
 		return r.watched()
 	}
-	err := r.anySentinel(func(s *node) error {
+	err := r.anySentinel(func(s *remote.Node) error {
 		_, err := local(s, "MASTER", name)
 		return err
 	})
@@ -193,10 +195,10 @@ func (r *runner) locate(name string) (*fleet, error) {
 	return f, nil
 }
 
-func (r *runner) server(row sentinels.Row) *node {
+func (r *runner) server(row sentinels.Row) *remote.Node {
 	if r.servers[row.Addr()] == nil {
-		r.servers[row.Addr()] = &node{
-			kind: "server", target: r.Group.Server(row), spare: r.sparePassword, suspect: sentinels.Unreachable(row),
+		r.servers[row.Addr()] = &remote.Node{
+			Kind: "server", Target: r.Group.Server(row), Spare: r.sparePassword, Suspect: sentinels.Unreachable(row),
 		}
 	}
 	return r.servers[row.Addr()]
@@ -212,7 +214,7 @@ func (r *runner) settledBy(ctx context.Context, name string, look func(string) (
 		f, err = look(name)
 		return err
 	})
-	if err != nil && !isFinal(err) && ctx.Err() == nil {
+	if err != nil && !retry.IsFinal(err) && ctx.Err() == nil {
 		err = fmt.Errorf("%s is not healthy %w", name, err)
 	}
 	return f, err
@@ -227,7 +229,7 @@ func (r *runner) unchanged(planned *fleet) (*fleet, error) {
 	}
 	for _, n := range f.servers() {
 		if !slices.Contains(planned.servers(), n) {
-			return nil, final("%s has joined %s meanwhile", n, f.name)
+			return nil, retry.Finalf("%s has joined %s meanwhile", n, f.name)
 		}
 	}
 	return f, nil

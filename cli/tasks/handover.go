@@ -9,6 +9,9 @@ import (
 	"strings"
 	"time"
 
+	"valkey/cli/remote"
+	"valkey/cli/report"
+	"valkey/cli/retry"
 	"valkey/cli/sentinels"
 )
 
@@ -24,11 +27,11 @@ type departure struct {
 
 func (a *automation) handOver(ctx context.Context) (string, error) {
 	n := a.subject
-	if err := n.refresh(); err != nil {
+	if err := n.Refresh(); err != nil {
 		return "", err
 	}
 	d := &departure{automation: a, patientUntil: time.Now().Add(a.timeout * 3 / 4)}
-	if a.dryRun && n.info["role"] == "master" {
+	if a.dryRun && n.Info["role"] == "master" {
 		return fmt.Sprintf("Dry run: %s is the primary, and would hand over.", n), nil
 	}
 	if err := a.await(ctx, d.advance); err != nil {
@@ -37,7 +40,7 @@ func (a *automation) handOver(ctx context.Context) (string, error) {
 	if !d.moved {
 		return nothingToDo(n.String() + " is a replica"), nil
 	}
-	return fmt.Sprintf("The primary is %s:%s.", n.info["master_host"], n.info["master_port"]), nil
+	return fmt.Sprintf("The primary is %s:%s.", n.Info["master_host"], n.Info["master_port"]), nil
 }
 
 func (d *departure) patient() bool { return time.Now().Before(d.patientUntil) }
@@ -45,15 +48,15 @@ func (d *departure) patient() bool { return time.Now().Before(d.patientUntil) }
 // advance takes the next step of the hand-over. It returns why the server should not stop yet, or nil once it may.
 func (d *departure) advance() error {
 	n := d.subject
-	if err := n.refresh(); err != nil {
+	if err := n.Refresh(); err != nil {
 		return err
 	}
-	leads := n.info["role"] == "master"
+	leads := n.Info["role"] == "master"
 	switch {
 	case !leads && !d.moved:
 		return nil
-	case leads && len(n.info.Replicas()) == 0:
-		return final("%s has no replica that could take over", n)
+	case leads && len(n.Info.Replicas()) == 0:
+		return retry.Finalf("%s has no replica that could take over", n)
 	}
 	d.moved = true
 	all, err := d.askWitnesses(d.name)
@@ -75,7 +78,7 @@ func (d *departure) begin(all witnesses) error {
 	switch {
 	case slices.ContainsFunc(all, func(v view) bool { return v.record["failover-state"] != "" }):
 		return nil
-	case v.record["runid"] != d.subject.info["run_id"]:
+	case v.record["runid"] != d.subject.Info["run_id"]:
 		return fmt.Errorf("%s does not have %s as the primary", v.asked, d.subject)
 	}
 	needed, err := replicasForWrites(d.subject)
@@ -85,16 +88,16 @@ func (d *departure) begin(all witnesses) error {
 	fit := d.candidates(all)
 	if int64(len(fit)) <= needed && d.patient() {
 		return fmt.Errorf("the sentinels see %s in sync, and writes need a successor and %d more",
-			counted(len(fit), "replica"), needed)
+			report.Count(len(fit), "replica"), needed)
 	}
 	args := []string{"SENTINEL", "FAILOVER", d.name, "COORDINATED"}
 	fit = slices.DeleteFunc(fit, func(row sentinels.Row) bool { return !sentinels.Promotable(row) })
-	takesTarget, _ := v.asked.knows("sentinel|pause") // FAILOVER TO and PAUSE came in the same release.
+	takesTarget, _ := v.asked.Knows("sentinel|pause") // FAILOVER TO and PAUSE came in the same release.
 	if takesTarget && len(fit) > 0 && d.patient() {
 		to := slices.MinFunc(fit, d.compareSuccessors)
 		args = append(args, "TO", to["ip"], to["port"])
 	}
-	if _, err = v.asked.do(args...); strings.HasPrefix(refusal(err), "INPROG") {
+	if _, err = v.asked.Do(args...); strings.HasPrefix(remote.Refusal(err), "INPROG") {
 		return nil
 	}
 	return err
@@ -106,14 +109,14 @@ func (d *departure) candidates(all witnesses) []sentinels.Row {
 	return slices.DeleteFunc(slices.Clone(all[0].replicaRows), func(row sentinels.Row) bool {
 		n := d.server(row)
 		retired := len(d.declared) > 0 && !slices.Contains(d.declared, n)
-		return retired || all.checkCandidate(row["runid"]) != nil || n.refresh() != nil
+		return retired || all.checkCandidate(row["runid"]) != nil || n.Refresh() != nil
 	})
 }
 
 // compareSuccessors orders replicas by priority, and then by longest uptime. For a recently started server, DNS may
 // still give clients and replicas its former address.
 func (d *departure) compareSuccessors(a, b sentinels.Row) int {
-	uptime := func(row sentinels.Row) int64 { return d.server(row).info.Int("uptime_in_seconds") }
+	uptime := func(row sentinels.Row) int64 { return d.server(row).Info.Int("uptime_in_seconds") }
 	return cmp.Or(cmp.Compare(a.Int("slave-priority"), b.Int("slave-priority")), cmp.Compare(uptime(b), uptime(a)))
 }
 
@@ -122,7 +125,7 @@ func (d *departure) compareSuccessors(a, b sentinels.Row) int {
 func (d *departure) checkSucceeded(all witnesses) error {
 	n := d.subject
 	for _, v := range all {
-		if v.record["runid"] == n.info["run_id"] || v.record["failover-state"] != "" && d.patient() {
+		if v.record["runid"] == n.Info["run_id"] || v.record["failover-state"] != "" && d.patient() {
 			return errors.New("the failover has not ended")
 		}
 	}
@@ -130,7 +133,7 @@ func (d *departure) checkSucceeded(all witnesses) error {
 }
 
 // replicasForWrites returns how many replicas n needs, as a primary, to accept writes.
-func replicasForWrites(n *node) (int64, error) {
-	limits, err := n.record("CONFIG", "GET", "min-*")
+func replicasForWrites(n *remote.Node) (int64, error) {
+	limits, err := n.Record("CONFIG", "GET", "min-*")
 	return max(limits.Int("min-sync-replicas"), limits.Int("min-slaves-to-write")), err
 }

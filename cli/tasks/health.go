@@ -9,6 +9,9 @@ import (
 	"time"
 
 	"valkey/cli/client"
+	"valkey/cli/remote"
+	"valkey/cli/report"
+	"valkey/cli/retry"
 	"valkey/cli/sentinels"
 )
 
@@ -28,7 +31,7 @@ func (r *runner) survey(name string) (*fleet, error) {
 	if err := f.checkPrimary(); err != nil {
 		return nil, err
 	}
-	if err := each(f.replicas, f.checkReplica); err != nil {
+	if err := remote.Each(f.replicas, f.checkReplica); err != nil {
 		return nil, err
 	}
 	if err := r.addUnlisted(f); err != nil {
@@ -37,38 +40,38 @@ func (r *runner) survey(name string) (*fleet, error) {
 	if err := f.checkStrict(); err != nil {
 		return nil, err
 	}
-	return f, each(r.presentSentinels(), func(s *node) error { return r.checkSentinel(f, s) })
+	return f, remote.Each(r.presentSentinels(), func(s *remote.Node) error { return r.checkSentinel(f, s) })
 }
 
 func (f *fleet) checkPrimary() error {
 	p := f.primary
-	switch err := p.refresh(); {
+	switch err := p.Refresh(); {
 	case err != nil:
 		return err
-	case p.info["loading"] == "1":
-		return busyError{fmt.Errorf("%s is loading its data", p)}
-	case p.info["role"] != "master":
+	case p.Info["loading"] == "1":
+		return retry.Busy(fmt.Errorf("%s is loading its data", p))
+	case p.Info["role"] != "master":
 		return fmt.Errorf("%s is a replica, and %s takes it for the primary", p, f.asked)
 	}
 	return nil
 }
 
 // checkReplica fails unless replica n reaches, within catchUpMax, the offset in the primary's last INFO.
-func (f *fleet) checkReplica(n *node) error {
-	p := f.primary.info
+func (f *fleet) checkReplica(n *remote.Node) error {
+	p := f.primary.Info
 	for end := time.Now().Add(catchUpMax); ; time.Sleep(catchUpMax / 100) {
-		if err := n.refresh(); err != nil {
+		if err := n.Refresh(); err != nil {
 			return f.withRemedy(err, n)
 		}
-		behind := p.Int("master_repl_offset") - n.info.Int("slave_repl_offset")
+		behind := p.Int("master_repl_offset") - n.Info.Int("slave_repl_offset")
 		switch {
-		case n.info["role"] == "master":
-			return fmt.Errorf("%s is a primary beside %s", n, f.primary.target.Address())
-		case n.info["loading"] == "1", n.info["master_sync_in_progress"] == "1":
-			return busyError{fmt.Errorf("%s is loading its data", n)}
-		case n.info["master_link_status"] != "up" && len(followers(f.primary)) < len(p.Replicas()):
-			return busyError{fmt.Errorf("%s waits for a full sync", n)}
-		case n.info["master_link_status"] != "up", n.info["master_replid"] != p["master_replid"]:
+		case n.Info["role"] == "master":
+			return fmt.Errorf("%s is a primary beside %s", n, f.primary.Target.Address())
+		case n.Info["loading"] == "1", n.Info["master_sync_in_progress"] == "1":
+			return retry.Busy(fmt.Errorf("%s is loading its data", n))
+		case n.Info["master_link_status"] != "up" && len(f.primary.Followers()) < len(p.Replicas()):
+			return retry.Busy(fmt.Errorf("%s waits for a full sync", n))
+		case n.Info["master_link_status"] != "up", n.Info["master_replid"] != p["master_replid"]:
 			return fmt.Errorf("%s %w", n, errUnlinked)
 		case behind <= 0:
 			return nil
@@ -82,30 +85,23 @@ func (f *fleet) checkReplica(n *node) error {
 
 // isCutOff reports whether a lagging replica receives nothing from its primary. The link status alone does not tell: if
 // packets are dropped, the link counts as up until repl-timeout.
-func isCutOff(replica *node) bool {
+func isCutOff(replica *remote.Node) bool {
 	const silentSecondsMin = 2
-	return !isLinked(replica) || replica.info.Int("master_last_io_seconds_ago") >= silentSecondsMin
+	return !isLinked(replica) || replica.Info.Int("master_last_io_seconds_ago") >= silentSecondsMin
 }
 
 // withRemedy appends advice to err if the sentinels also find the replica n unreachable.
-func (f *fleet) withRemedy(err error, n *node) error {
+func (f *fleet) withRemedy(err error, n *remote.Node) error {
 	if i := slices.Index(f.replicas, n); i >= 0 && i < len(f.replicaRows) && sentinels.Unreachable(f.replicaRows[i]) {
 		return fmt.Errorf("%w; if it is gone for good, run SENTINEL RESET %s on each sentinel", err, f.name)
 	}
 	return err
 }
 
-// followers returns the online replicas in a server's INFO, without clients that only fetch a dump.
-func followers(server *node) []sentinels.Row {
-	return slices.DeleteFunc(server.info.Replicas(), func(r sentinels.Row) bool {
-		return r["state"] != "online" || r.Int("port") == 0
-	})
-}
-
 // addUnlisted adds to f the replicas that the primary lists but the sentinels do not: new ones, and those with
 // replica-announced no.
 func (r *runner) addUnlisted(f *fleet) error {
-	rows := r.withoutAbsent(followers(f.primary))
+	rows := r.withoutAbsent(f.primary.Followers())
 	if len(rows) <= len(f.replicas) {
 		return nil
 	}
@@ -114,7 +110,7 @@ func (r *runner) addUnlisted(f *fleet) error {
 		if err := f.checkReplica(n); err != nil {
 			return err
 		}
-		if !slices.ContainsFunc(f.replicas, func(o *node) bool { return o.info["run_id"] == n.info["run_id"] }) {
+		if !slices.ContainsFunc(f.replicas, func(o *remote.Node) bool { return o.Info["run_id"] == n.Info["run_id"] }) {
 			f.replicas = append(f.replicas, n)
 		}
 	}
@@ -126,26 +122,26 @@ func (r *runner) addUnlisted(f *fleet) error {
 // no client.
 func (f *fleet) checkStrict() error {
 	p := f.primary
-	if p.info.Int("min_sync_replicas") == 0 {
+	if p.Info.Int("min_sync_replicas") == 0 {
 		return nil
 	}
-	written := p.info.Int("master_repl_offset")
+	written := p.Info.Int("master_repl_offset")
 	for end := time.Now().Add(catchUpMax); ; time.Sleep(catchUpMax / 100) {
 		switch {
-		case p.info.Int("sync_lease_ms") == 0:
-			return fmt.Errorf("%s has no lease of strict mode: %s", p, p.info["sync_obstacle"])
-		case p.info.Int("sync_committed_offset") >= written:
+		case p.Info.Int("sync_lease_ms") == 0:
+			return fmt.Errorf("%s has no lease of strict mode: %s", p, p.Info["sync_obstacle"])
+		case p.Info.Int("sync_committed_offset") >= written:
 			return nil
 		case time.Now().After(end):
 			return fmt.Errorf("%s waits for a member of its set", p)
 		}
-		if err := p.refresh(); err != nil {
+		if err := p.Refresh(); err != nil {
 			return err
 		}
 	}
 }
 
-func (r *runner) checkSentinel(f *fleet, s *node) error {
+func (r *runner) checkSentinel(f *fleet, s *remote.Node) error {
 	v, err := viewOf(s, f.name)
 	v.replicaRows = r.withoutAbsent(v.replicaRows)
 	v.dropRetired()
@@ -164,7 +160,7 @@ func (r *runner) checkSentinel(f *fleet, s *node) error {
 	case v.record["flags"] != "master":
 		return fmt.Errorf("%s sees the primary as %s %s", s, v.record["flags"], v.record["link-trouble"])
 	case len(v.replicaRows) != len(f.replicaRows):
-		return fmt.Errorf("%s knows %s, and %s knows %d", s, counted(len(v.replicaRows), "replica"), f.asked,
+		return fmt.Errorf("%s knows %s, and %s knows %d", s, report.Count(len(v.replicaRows), "replica"), f.asked,
 			len(f.replicaRows))
 	}
 	for _, row := range slices.Concat(v.replicaRows, v.peerRows) {
@@ -172,11 +168,11 @@ func (r *runner) checkSentinel(f *fleet, s *node) error {
 			return fmt.Errorf("%s does not reach %s: %s", s, row.Addr(), cmp.Or(row["link-trouble"], row["flags"]))
 		}
 	}
-	verdict, err := s.repeatable("SENTINEL", "CKQUORUM", f.name)
+	verdict, err := s.Repeatable("SENTINEL", "CKQUORUM", f.name)
 	switch {
-	case v.record["paused-by"] != "" && refusal(err) != "":
+	case v.record["paused-by"] != "" && remote.Refusal(err) != "":
 		return nil
-	case r.changesLinks && isRehearsalGap(refusal(err)):
+	case r.changesLinks && isRehearsalGap(remote.Refusal(err)):
 		return nil
 	case strings.Contains(verdict.Str, sentinels.AmongStock):
 		// This sentinel leaves failovers to stock sentinels and has no Raft votes. Ignore release 0.3.0's warning about
@@ -198,6 +194,6 @@ func isRehearsalGap(verdict string) bool {
 // errPaused returns the error for a task that must not override an operator's pause of failovers, or run during one.
 // The error is marked as not worth a retry.
 func (f *fleet) errPaused() error {
-	return final("failovers of %s are paused by the %s (%s): run SENTINEL RESUME %s first", f.name,
+	return retry.Finalf("failovers of %s are paused by the %s (%s): run SENTINEL RESUME %s first", f.name,
 		f.record["paused-by"], f.record["pause-reason"], f.name)
 }

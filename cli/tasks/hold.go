@@ -5,6 +5,9 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"valkey/cli/remote"
+	"valkey/cli/retry"
 )
 
 // hold tracks the period in which a restore makes the primaries refuse writes. The period may last as long as the
@@ -23,7 +26,7 @@ var progressFields = []string{
 	"master_replid", "master_link_status",
 }
 
-func (s *restore) primaries() (all []*node) {
+func (s *restore) primaries() (all []*remote.Node) {
 	for _, u := range s.uploads {
 		all = append(all, u.fleet.primary)
 	}
@@ -35,10 +38,10 @@ func (s *restore) primaries() (all []*node) {
 func (s *restore) holdWrites(ctx context.Context) error {
 	s.hold = &hold{limit: s.maxStall, movedAt: time.Now()}
 	for _, n := range s.primaries() {
-		settings, _ := n.record("CONFIG", "GET", "repl-diskless-sync-delay") // CONFIG may be switched off.
+		settings, _ := n.Record("CONFIG", "GET", "repl-diskless-sync-delay") // CONFIG may be switched off.
 		s.hold.limit = max(s.hold.limit, s.maxStall+time.Duration(settings.Int("repl-diskless-sync-delay"))*time.Second)
 	}
-	s.setReplicasPatience(min(answerMax, max(s.maxStall/2, time.Second)))
+	s.setReplicasPatience(min(remote.AnswerMax, max(s.maxStall/2, time.Second)))
 	return s.onAll((*upload).holdWrites)(ctx)
 }
 
@@ -47,7 +50,7 @@ func (s *restore) holdWrites(ctx context.Context) error {
 func (s *restore) setReplicasPatience(patience time.Duration) {
 	for _, u := range s.uploads {
 		for _, n := range u.fleet.replicas {
-			n.patience = patience
+			n.Patience = patience
 		}
 	}
 }
@@ -58,7 +61,7 @@ func (s *restore) checkProgress() error {
 	if s.hold == nil {
 		return nil
 	}
-	if err := each(s.primaries(), (*node).refresh); err != nil {
+	if err := remote.Each(s.primaries(), (*remote.Node).Refresh); err != nil {
 		return err
 	}
 	marks := []string{strconv.FormatInt(s.metered.Load(), 10)}
@@ -66,7 +69,7 @@ func (s *restore) checkProgress() error {
 		marks = append(marks, u.status["state"], u.status["keys"])
 		for _, n := range u.fleet.servers() {
 			for _, field := range progressFields {
-				marks = append(marks, n.info[field])
+				marks = append(marks, n.Info[field])
 			}
 		}
 	}
@@ -75,7 +78,7 @@ func (s *restore) checkProgress() error {
 		s.hold.movedAt = time.Now()
 	}
 	if time.Since(s.hold.movedAt) > s.hold.limit {
-		return final("%w, and nothing has advanced for %s", errStalled, s.hold.limit)
+		return retry.Finalf("%w, and nothing has advanced for %s", errStalled, s.hold.limit)
 	}
 	return nil
 }

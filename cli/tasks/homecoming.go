@@ -4,12 +4,14 @@ import (
 	"context"
 	"fmt"
 	"slices"
+
+	"valkey/cli/retry"
 )
 
 // addHomecoming adds a last step to a rolling task, which returns each shard of a strict cluster to its former primary.
 // The hand-overs would otherwise leave all primaries, and so all writes, on the machines that were visited first.
 func (t *rolling) addHomecoming(p *plan) {
-	shards := slices.DeleteFunc(t.seen(), func(f *fleet) bool { return f.primary.info.Int("shard_known_shards") < 2 })
+	shards := slices.DeleteFunc(t.seen(), func(f *fleet) bool { return f.primary.Info.Int("shard_known_shards") < 2 })
 	if len(shards) == 0 {
 		return
 	}
@@ -37,16 +39,16 @@ func (t *rolling) bringHome(ctx context.Context, before *fleet) error {
 		}
 		return t.orderReturn(before)
 	})
-	if ctx.Err() != nil || isFinal(err) {
+	if ctx.Err() != nil || retry.IsFinal(err) {
 		return err
 	}
 	if err != nil {
-		t.say("Note: %s stays with %s: %v", before.name, now.primary.target.Address(), err)
+		t.say("Note: %s stays with %s: %v", before.name, now.primary.Target.Address(), err)
 		return nil
 	}
 	if now, err = t.settled(ctx, before.name); err != nil {
 		return fmt.Errorf("after the failover: %w", err)
 	}
-	t.say("      the primary of %s is %s", before.name, now.primary.target.Address())
+	t.say("      the primary of %s is %s", before.name, now.primary.Target.Address())
 	return nil
 }

@@ -17,7 +17,7 @@ const oneKey = "REDIS0009\xfe\x00\x00\x01k\x01v\xff\x00\x00\x00\x00\x00\x00\x00\
 
 func quietRunner(t *testing.T) *runner {
 	t.Helper()
-	r := &runner{Shell: Shell{Out: io.Discard}}
+	r := newRunner(Shell{Out: io.Discard}, settings{})
 	t.Cleanup(r.close)
 	return r
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"valkey/cli/remote"
 	"valkey/cli/sentinels"
 )
 
@@ -16,7 +17,7 @@ func (a *automation) findPrimary(ctx context.Context) (found string, err error) 
 			return "", err
 		}
 	}
-	var founder *node
+	var founder *remote.Node
 	if a.founder != "" {
 		if founder, err = a.serverAt(a.founder); err != nil {
 			return "", err
@@ -40,15 +41,15 @@ func (a *automation) findPrimary(ctx context.Context) (found string, err error) 
 // checkNoData fails if the sentinels name founder, an empty server that would begin a new fleet, as the primary while
 // another declared server has data. That means that founder has lost its disk, and the sentinels have yet to replace
 // it. A server that does not answer counts as empty, because new servers wait in this task before they listen.
-func (a *automation) checkNoData(founder *node) error {
+func (a *automation) checkNoData(founder *remote.Node) error {
 	for _, n := range a.declared {
 		if n == founder {
 			continue
 		}
-		switch err := n.refresh(); {
-		case refusal(err) != "":
+		switch err := n.Refresh(); {
+		case remote.Refusal(err) != "":
 			return err
-		case err == nil && hasHistory(n.info):
+		case err == nil && hasHistory(n.Info):
 			return fmt.Errorf("the sentinels name the new %s as the primary, but %s has data", founder, n)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"math"
 	"slices"
 
+	"valkey/cli/report"
 	"valkey/internal/slot"
 	"valkey/store"
 	"valkey/store/rdb"
@@ -93,7 +94,7 @@ func (c *comparison) take(it *rdb.Item) error {
 		return nil
 	case int64(len(it.Payload)) > c.targets[i].payloadMax:
 		return fmt.Errorf("the value of %.200q takes %s, which %s does not accept: raise proto-max-bulk-len and "+
-			"client-query-buffer-limit", it.Key, size(int64(len(it.Payload))), c.targets[i].node)
+			"client-query-buffer-limit", it.Key, report.Size(int64(len(it.Payload))), c.targets[i].Node)
 	}
 	value := keyValue{payload: bytes.Clone(it.Payload), expireAt: it.ExpireAt}
 	return c.queue(i, it.DB, keyChange{key: bytes.Clone(it.Key), wanted: value})

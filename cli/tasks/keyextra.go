@@ -16,12 +16,12 @@ const scanCount = "4000"
 
 // scan calls visit for each selected key in the primary's slots, and rarely twice. It uses a connection of its own.
 func (t *keyTarget) scan(ctx context.Context, chosen *selection, visit func(db int, key string) error) error {
-	own := &keyTarget{node: t.another(), slots: t.slots, before: t.before}
-	defer own.close()
-	if err := own.refresh(); err != nil {
+	own := &keyTarget{Node: t.Another(), slots: t.slots, before: t.before}
+	defer own.Close()
+	if err := own.Refresh(); err != nil {
 		return err
 	}
-	for field := range own.info {
+	for field := range own.Info {
 		db, err := strconv.Atoi(strings.TrimPrefix(field, "db"))
 		if err != nil || !chosen.hasDB(db) {
 			continue
@@ -38,7 +38,7 @@ func (t *keyTarget) scanDB(ctx context.Context, db int, pattern string, visit fu
 		return err
 	}
 	for cursor := ""; cursor != "0" && ctx.Err() == nil; {
-		v, err := t.exchange("SCAN", cmp.Or(cursor, "0"), "MATCH", pattern, "COUNT", scanCount)
+		v, err := t.Exchange("SCAN", cmp.Or(cursor, "0"), "MATCH", pattern, "COUNT", scanCount)
 		if err != nil || len(v.Elems) != 2 {
 			return cmp.Or(err, t.errReply("SCAN"))
 		}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"valkey/cli/report"
 	"valkey/store"
 	"valkey/store/kinds"
 )
@@ -108,23 +109,23 @@ func (k *keyRestore) planChanges() *plan {
 			return fmt.Sprintf("Confirmed so far: %s.%s\nRun the task again to restore the rest", &k.done, k.former.where())
 		},
 		result: func() string {
-			return fmt.Sprintf("Restored %s: %s.%s", counted(k.done.total(), "key"), &k.done, k.former.where())
+			return fmt.Sprintf("Restored %s: %s.%s", report.Count(k.done.total(), "key"), &k.done, k.former.where())
 		},
 	}
 	if k.same > 0 {
-		p.note("already as in the file: %s", counted(k.same, "key"))
+		p.note("already as in the file: %s", report.Count(k.same, "key"))
 	}
 	if k.expired > 0 {
-		p.note("expired in the file, and not restored: %s", counted(k.expired, "key"))
+		p.note("expired in the file, and not restored: %s", report.Count(k.expired, "key"))
 	}
 	if k.extra > 0 {
 		p.note("deleted, missing or expired in the file, and kept unless you add --delete-extra: %s",
-			counted(k.extra, "key"))
+			report.Count(k.extra, "key"))
 	} else if !k.dryRun && !k.deleteExtra && !k.source.owned.Empty() {
 		p.note("chosen keys that the file lacks stay, unless you add --delete-extra; --dry-run counts them")
 	}
-	changes := fmt.Sprintf("add %s, overwrite %d and delete %d", counted(k.planned.added, "key"), k.planned.overwritten,
-		k.planned.deleted)
+	changes := fmt.Sprintf("add %s, overwrite %d and delete %d", report.Count(k.planned.added, "key"),
+		k.planned.overwritten, k.planned.deleted)
 	saving := "saving each present value to " + k.replaced + " first"
 	if k.noSave {
 		saving = "without saving the present values"
@@ -149,11 +150,11 @@ func (k *keyRestore) apply(ctx context.Context) (err error) {
 		if err := k.applyBatch(ctx, &b); err != nil {
 			return err
 		}
-		k.progress("restored %d of %s", k.done.total(), counted(k.planned.total(), "key"))
+		k.progress("restored %d of %s", k.done.total(), report.Count(k.planned.total(), "key"))
 	}
 	if k.busy > 0 {
 		return fmt.Errorf("clients change %s, such as %.200q, faster than the task can save the value: stop them, or "+
-			"restore just those with --no-save", counted(k.busy, "key"), k.busyKey)
+			"restore just those with --no-save", report.Count(k.busy, "key"), k.busyKey)
 	}
 	return nil
 }
@@ -172,7 +173,7 @@ func (k *keyRestore) applyBatch(ctx context.Context, b *keyBatch) error {
 	}
 	for futile := 0; len(left) > 0; futile++ {
 		if ctx.Err() != nil {
-			return errInterrupted
+			return report.ErrInterrupted
 		}
 		if futile > futileRoundsMax {
 			k.busy += len(left)
@@ -224,8 +225,8 @@ func (k *keyRestore) awaitReplicas(ctx context.Context) error {
 		if err := t.pace(); err != nil {
 			return err
 		}
-		if n := t.info.Int("evicted_keys") - t.before.Int("evicted_keys"); n > 0 {
-			evictions = append(evictions, fmt.Sprintf("%s has evicted %s", t.node, counted(n, "key")))
+		if n := t.Info.Int("evicted_keys") - t.before.Int("evicted_keys"); n > 0 {
+			evictions = append(evictions, fmt.Sprintf("%s has evicted %s", t.Node, report.Count(n, "key")))
 		}
 	}
 	if evictions != nil {

@@ -21,7 +21,7 @@ type selection struct {
 	oneDB   bool
 }
 
-func (s *selection) setPattern(value string) error {
+func (s *selection) SetPattern(value string) error {
 	if value == "" || s.pattern != nil {
 		return errors.New("--keys takes one pattern, such as 'session:*'")
 	}
@@ -29,7 +29,7 @@ func (s *selection) setPattern(value string) error {
 	return nil
 }
 
-func (s *selection) setDatabase(value string) (err error) {
+func (s *selection) SetDatabase(value string) (err error) {
 	if s.db, err = strconv.Atoi(value); err != nil || s.db < 0 || s.oneDB {
 		return errors.New("--database takes the number of one database")
 	}
@@ -92,7 +92,7 @@ func (k *keyRestore) openSource(ctx context.Context, name string) (_ *keySource,
 	}
 	s.name = in.name
 	if len(k.targets) == 1 && in.head[rdb.AuxSlotMap] == "" { // Slots play no part, which saves a pass over the file.
-		s.clusterBackup = &clusterBackup{dumps: []*shardDump{{input: in}}, owned: *allSlots()}
+		s.clusterBackup = &clusterBackup{dumps: []*shardDump{{input: in}}, owned: *slot.Every()}
 	} else if s.clusterBackup, err = k.backupOf(ctx, in, k.scratch); err != nil {
 		return nil, err
 	}
@@ -103,8 +103,8 @@ func (k *keyRestore) openSource(ctx context.Context, name string) (_ *keySource,
 		// The file may be of one node, and does not say which slots that had.
 		for _, t := range k.targets {
 			if !d.filled.Meets(&t.slots) {
-				s.owned = *without(s.owned, &t.slots)
-				k.caveat("the file has no key of the slots of %s, whose keys stay as they are", t.node)
+				s.owned = *s.owned.Without(&t.slots)
+				k.caveat("the file has no key of the slots of %s, whose keys stay as they are", t.Node)
 			}
 		}
 	}

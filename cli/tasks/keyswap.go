@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"valkey/cli/remote"
 	"valkey/frontend/resp"
 	"valkey/internal/slot"
 )
@@ -38,23 +39,23 @@ const (
 )
 
 func (t *keyTarget) errReply(command string) error {
-	return fmt.Errorf("%s gives an unexpected reply to %s", t.node, command)
+	return fmt.Errorf("%s gives an unexpected reply to %s", t.Node, command)
 }
 
 // send sends the queued commands.
 func (t *keyTarget) send() error {
-	if err := cmp.Or(t.conn.SetDeadline(time.Now().Add(transferSilenceMax)), t.conn.Flush()); err != nil {
-		return t.broken(err)
+	if err := cmp.Or(t.Conn.SetDeadline(time.Now().Add(transferSilenceMax)), t.Conn.Flush()); err != nil {
+		return t.Broken(err)
 	}
 	return nil
 }
 
 // reply reads the reply to a command on key. After an error the connection is closed, since more replies may follow.
 func (t *keyTarget) reply(command string, key []byte) (resp.Value, error) {
-	v, err := t.conn.Reply()
+	v, err := t.Conn.Reply()
 	switch {
 	case err != nil:
-		return v, t.broken(err)
+		return v, t.Broken(err)
 	case v.IsError():
 		return v, t.refuses(command, key, v.Str)
 	}
@@ -62,14 +63,14 @@ func (t *keyTarget) reply(command string, key []byte) (resp.Value, error) {
 }
 
 func (t *keyTarget) refuses(command string, key []byte, text string) error {
-	t.close()
-	return refusalError{t.node, fmt.Sprintf("%s of %.200q", command, key), text}
+	t.Close()
+	return remote.RefusalError{Node: t.Node, What: fmt.Sprintf("%s of %.200q", command, key), Text: text}
 }
 
 // measure sets old.memory of each change.
 func (t *keyTarget) measure(changes []keyChange) error {
 	for i := range changes {
-		t.conn.Queue("MEMORY", "USAGE", string(changes[i].key))
+		t.Conn.Queue("MEMORY", "USAGE", string(changes[i].key))
 	}
 	if err := t.send(); err != nil {
 		return err
@@ -88,8 +89,8 @@ func (t *keyTarget) measure(changes []keyChange) error {
 func (t *keyTarget) read(changes []keyChange) error {
 	for run := range runs(changes, pipelineBytes, false) {
 		for i := range run {
-			t.conn.Queue("DUMP", string(run[i].key))
-			t.conn.Queue("PEXPIRETIME", string(run[i].key))
+			t.Conn.Queue("DUMP", string(run[i].key))
+			t.Conn.Queue("PEXPIRETIME", string(run[i].key))
 		}
 		if err := t.send(); err != nil {
 			return err
@@ -128,7 +129,7 @@ func (t *keyTarget) swap(changes []keyChange, checks bool, done *keyCounts) (mis
 			missed = append(missed, *c)
 		}
 	}
-	bySlot := hasSlots(t.node)
+	bySlot := hasSlots(t.Node)
 	for run := range runs(changes, pipelineBytes, false) {
 		var scripts [][]keyChange
 		for keys := range runs(run, scriptBytes, bySlot) {
@@ -175,7 +176,7 @@ func (t *keyTarget) runScripts(scripts [][]keyChange, checks bool, report func(c
 
 func (t *keyTarget) queueScript(keys []keyChange, checks bool) {
 	const fixedWords, wordsPerKey = 4, 5
-	w := t.conn.Queued()
+	w := t.Conn.Queued()
 	w.Array(fixedWords + wordsPerKey*len(keys))
 	w.BulkString("EVAL")
 	w.BulkString(swapScript)
@@ -202,7 +203,7 @@ func (t *keyTarget) queueScript(keys []keyChange, checks bool) {
 func (t *keyTarget) swapLarge(c *keyChange, checks bool) (made bool, err error) {
 	key, n := string(c.key), slot.Of(c.key)
 	staging := stagingKey
-	if hasSlots(t.node) {
+	if hasSlots(t.Node) {
 		staging = keyIn(slot.SetOf(slot.Range{First: n, Last: n}), stagingKey)
 	}
 	if checks {
@@ -213,7 +214,7 @@ func (t *keyTarget) swapLarge(c *keyChange, checks bool) (made bool, err error) 
 	if !c.wanted.exists() {
 		return t.transact([]string{"UNLINK", key})
 	}
-	if _, err := t.exchange("RESTORE", staging, stagingMs, string(c.wanted.payload), "REPLACE"); err != nil {
+	if _, err := t.Exchange("RESTORE", staging, stagingMs, string(c.wanted.payload), "REPLACE"); err != nil {
 		return false, err
 	}
 	deadline := []string{"PERSIST", key}
@@ -221,14 +222,14 @@ func (t *keyTarget) swapLarge(c *keyChange, checks bool) (made bool, err error) 
 		deadline = []string{"PEXPIREAT", key, strconv.FormatInt(c.wanted.expireAt, 10)}
 	}
 	if made, err = t.transact([]string{"RENAME", staging, key}, deadline); !made && err == nil {
-		_, err = t.exchange("UNLINK", staging)
+		_, err = t.Exchange("UNLINK", staging)
 	}
 	return made, err
 }
 
 // watch reports whether a key still has its old value, and if so leaves it watched.
 func (t *keyTarget) watch(c *keyChange) (unchanged bool, err error) {
-	if _, err := t.exchange("WATCH", string(c.key)); err != nil {
+	if _, err := t.Exchange("WATCH", string(c.key)); err != nil {
 		return false, err
 	}
 	now := []keyChange{{key: c.key}}
@@ -238,7 +239,7 @@ func (t *keyTarget) watch(c *keyChange) (unchanged bool, err error) {
 	if now[0].old.equals(&c.old) {
 		return true, nil
 	}
-	_, err = t.exchange("UNWATCH")
+	_, err = t.Exchange("UNWATCH")
 	return false, err
 }
 
@@ -246,12 +247,12 @@ func (t *keyTarget) watch(c *keyChange) (unchanged bool, err error) {
 func (t *keyTarget) transact(commands ...[]string) (ran bool, err error) {
 	var v resp.Value
 	for _, command := range slices.Concat([][]string{{"MULTI"}}, commands, [][]string{{"EXEC"}}) {
-		if v, err = t.exchange(command...); err != nil {
+		if v, err = t.Exchange(command...); err != nil {
 			return false, err
 		}
 	}
 	if i := slices.IndexFunc(v.Elems, resp.Value.IsError); i >= 0 {
-		return false, refusalError{t.node, "EXEC", v.Elems[i].Str}
+		return false, remote.RefusalError{Node: t.Node, What: "EXEC", Text: v.Elems[i].Str}
 	}
 	return v.Kind != resp.KindNull, nil
 }

@@ -7,13 +7,16 @@ import (
 	"math"
 	"strconv"
 
+	"valkey/cli/remote"
+	"valkey/cli/report"
+	"valkey/cli/retry"
 	"valkey/cli/sentinels"
 	"valkey/internal/slot"
 )
 
 // keyTarget is a primary on which some keys are restored.
 type keyTarget struct {
-	*node
+	*remote.Node
 	slots slot.Set
 	// before is the primary's INFO at the start of the task.
 	before sentinels.Row
@@ -37,10 +40,10 @@ func (k *keyRestore) findTargets(ctx context.Context, find shardFinder) error {
 		if err := s.checkModules(); err != nil {
 			return err
 		}
-		t := &keyTarget{node: s.primary.another(), slots: s.slots, before: s.primary.info}
-		t.patience = transferSilenceMax
-		k.own = append(k.own, t.node)
-		limits, _ := t.record("CONFIG", "GET", "proto-max-bulk-len", "client-query-buffer-limit") // It may be switched off.
+		t := &keyTarget{Node: s.primary.Another(), slots: s.slots, before: s.primary.Info}
+		t.Patience = transferSilenceMax
+		k.own = append(k.own, t.Node)
+		limits, _ := t.Record("CONFIG", "GET", "proto-max-bulk-len", "client-query-buffer-limit") // It may be switched off.
 		t.payloadMax = cmp.Or(min(limits.Int("proto-max-bulk-len"), limits.Int("client-query-buffer-limit")), math.MaxInt64)
 		k.targets = append(k.targets, t)
 	}
@@ -64,7 +67,7 @@ func (k *keyRestore) findWatched(ctx context.Context) (shards []*shard, err erro
 			case err != nil:
 				return err
 			case f.primary != s.primary:
-				return final("%s has become the primary", f.primary)
+				return retry.Finalf("%s has become the primary", f.primary)
 			}
 		}
 		return nil
@@ -83,10 +86,10 @@ func (k *keyRestore) findOnlyShard(ctx context.Context, name string) ([]*shard, 
 	if err != nil {
 		return nil, err
 	}
-	if f.primary.info["shard_id"] != "" {
+	if f.primary.Info["shard_id"] != "" {
 		return nil, errLateShard(name)
 	}
-	return []*shard{{fleet: *f, slots: *allSlots()}}, nil
+	return []*shard{{fleet: *f, slots: *slot.Every()}}, nil
 }
 
 func (k *keyRestore) findInCluster(ctx context.Context, seed string) ([]*shard, error) {
@@ -94,7 +97,7 @@ func (k *keyRestore) findInCluster(ctx context.Context, seed string) ([]*shard, 
 	if err != nil {
 		return nil, err
 	}
-	k.Target = c.seed.target // Set-aside items are looked up there.
+	k.Target = c.seed.Target // Set-aside items are looked up there.
 	planned := c.shards
 	k.subject = "the cluster"
 	k.healthy = func() error { return c.keeps(planned) }
@@ -102,40 +105,42 @@ func (k *keyRestore) findInCluster(ctx context.Context, seed string) ([]*shard, 
 }
 
 func (k *keyRestore) findAlone(context.Context) ([]*shard, error) {
-	n := &node{kind: "server", target: k.Target}
+	n := &remote.Node{Kind: "server", Target: k.Target}
 	k.own = append(k.own, n)
-	switch err := n.refresh(); {
+	switch err := n.Refresh(); {
 	case err != nil:
 		return nil, err
 	case hasSlots(n):
 		return nil, fmt.Errorf("%s is a node of a cluster: use --cluster restore, or --sentinel for a strict cluster", n)
-	case n.info["role"] != "master":
+	case n.Info["role"] != "master":
 		return nil, fmt.Errorf("%s is not a primary: name the primary, or use --sentinel", n)
 	}
 	k.subject = n.String()
-	k.healthy = n.refresh
-	return []*shard{{fleet: fleet{primary: n}, slots: *allSlots()}}, (&cluster{runner: k.runner}).keepOthersOut(n)
+	k.healthy = n.Refresh
+	return []*shard{{fleet: fleet{primary: n}, slots: *slot.Every()}}, (&cluster{runner: k.runner}).keepOthersOut(n)
 }
 
 // beganMs returns the primary's Unix time at the start of the task.
 func (t *keyTarget) beganMs() int64 { return t.before.Int("server_time_usec") / 1000 }
 
-func hasSlots(n *node) bool { return n.info["cluster_enabled"] == "1" || n.info["shard_id"] != "" }
+func hasSlots(n *remote.Node) bool {
+	return n.Info["cluster_enabled"] == "1" || n.Info["shard_id"] != ""
+}
 
 // enter connects if necessary, updates t.info, and selects a database. It fails unless the same process is still the
 // primary. Nothing else reconnects, so no command can reach the wrong database.
 func (t *keyTarget) enter(db int) error {
-	if err := t.refresh(); err != nil {
+	if err := t.Refresh(); err != nil {
 		return err
 	}
-	if t.info["role"] != "master" || t.info["run_id"] != t.before["run_id"] {
-		return fmt.Errorf("%s has restarted, or is no longer the primary", t.node)
+	if t.Info["role"] != "master" || t.Info["run_id"] != t.before["run_id"] {
+		return fmt.Errorf("%s has restarted, or is no longer the primary", t.Node)
 	}
 	// Reading a key for comparison should not protect it from eviction. Older servers refuse this.
-	if _, err := t.exchange("CLIENT", "NO-TOUCH", "ON"); err != nil && refusal(err) == "" {
+	if _, err := t.Exchange("CLIENT", "NO-TOUCH", "ON"); err != nil && remote.Refusal(err) == "" {
 		return err
 	}
-	if _, err := t.exchange("SELECT", strconv.Itoa(db)); err != nil {
+	if _, err := t.Exchange("SELECT", strconv.Itoa(db)); err != nil {
 		return fmt.Errorf("database %d: %w", db, err)
 	}
 	return nil
@@ -143,16 +148,16 @@ func (t *keyTarget) enter(db int) error {
 
 // checkRoom fails if growing by so many bytes would take the primary over maxmemory, according to its last INFO.
 func (t *keyTarget) checkRoom(bytes int64) error {
-	limit := t.info.Int("maxmemory")
-	if free := max(limit-countedMemory(t.node), 0); limit > 0 && bytes > free {
+	limit := t.Info.Int("maxmemory")
+	if free := max(limit-t.Node.CountedMemory(), 0); limit > 0 && bytes > free {
 		return fmt.Errorf("%s needs about %s more, and has %s left before it evicts keys or refuses writes: raise "+
-			"maxmemory, or restore fewer keys", t.node, size(bytes), size(free))
+			"maxmemory, or restore fewer keys", t.Node, report.Size(bytes), report.Size(free))
 	}
 	return nil
 }
 
 // pace gives the replicas up to a second to catch up, so that the task does not overrun their output buffers.
 func (t *keyTarget) pace() error {
-	_, err := t.exchange("WAIT", strconv.Itoa(len(followers(t.node))), "1000")
+	_, err := t.Exchange("WAIT", strconv.Itoa(len(t.Node.Followers())), "1000")
 	return err
 }

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"valkey/cli/client"
+	"valkey/cli/remote"
+	"valkey/cli/retry"
 )
 
 const (
@@ -34,7 +36,7 @@ type lease struct {
 	// While keep runs, its goroutine owns sentinels, granted and held.
 	//
 	// sentinels begins with the one that last accepted a request.
-	sentinels []*node
+	sentinels []*remote.Node
 	granted   bool
 	// held lists the primaries whose lease the task has had at some point.
 	held []string
@@ -51,13 +53,13 @@ func newHolder(task string) string {
 	return fmt.Sprintf("%s on %.64s (pid %d, run %.8s)", task, host, os.Getpid(), rand.Text())
 }
 
-func isDenial(err error) bool { return strings.HasPrefix(refusal(err), "NOLEASE") }
+func isDenial(err error) bool { return strings.HasPrefix(remote.Refusal(err), "NOLEASE") }
 
 func (r *runner) newLease(names ...string) *lease {
 	l := &lease{holder: r.holder, names: slices.Clone(names), checks: make(chan chan error), ended: make(chan struct{})}
 	for _, s := range r.presentSentinels() {
-		own := s.another()
-		own.patience = renewalMax
+		own := s.Another()
+		own.Patience = renewalMax
 		l.sentinels = append(l.sentinels, own)
 	}
 	return l
@@ -74,7 +76,7 @@ func (r *runner) lock(ctx context.Context, patience time.Duration, names ...stri
 	var last error
 	err := r.awaitWithin(ctx, patience, func() error {
 		last = l.hold()
-		electing := strings.HasPrefix(refusal(last), "NOQUORUM") && time.Since(began) < min(briefTrouble, r.timeout/2)
+		electing := strings.HasPrefix(remote.Refusal(last), "NOQUORUM") && time.Since(began) < min(briefTrouble, r.timeout/2)
 		if isDenial(last) || electing {
 			return last
 		}
@@ -101,9 +103,9 @@ func (l *lease) hold() (first error) {
 			}
 		case !isDenial(err):
 			first = cmp.Or(first, err)
-		case parent != "" && strings.HasSuffix(refusal(err), parent):
+		case parent != "" && strings.HasSuffix(remote.Refusal(err), parent):
 		case slices.Contains(l.held, name):
-			return finalError{err} // The lease was lost, so another task has run since this one made its plan.
+			return retry.Final(err) // The lease was lost, so another task has run since this one made its plan.
 		default:
 			return err
 		}
@@ -115,7 +117,7 @@ func (l *lease) hold() (first error) {
 // that the majority would grant. If all fail, it returns the most informative error.
 func (l *lease) send(args ...string) (failure error) {
 	for i, s := range l.sentinels {
-		err := s.order(append([]string{"SENTINEL", "TASK"}, args...)...)
+		err := s.Order(append([]string{"SENTINEL", "TASK"}, args...)...)
 		if err == nil {
 			l.sentinels = slices.Concat(l.sentinels[i:], l.sentinels[:i])
 			return nil
@@ -124,7 +126,7 @@ func (l *lease) send(args ...string) (failure error) {
 			failure = err
 		}
 	}
-	if client.UnknownSubcommand.In(refusal(failure)) {
+	if client.UnknownSubcommand.In(remote.Refusal(failure)) {
 		return errNoLeases
 	}
 	return failure
@@ -132,7 +134,7 @@ func (l *lease) send(args ...string) (failure error) {
 
 // weight ranks an error by how much it reveals about the lease. No reply at all ranks lowest.
 func weight(err error) int {
-	code, _, _ := strings.Cut(refusal(err), " ")
+	code, _, _ := strings.Cut(remote.Refusal(err), " ")
 	return slices.Index([]string{"ERR", "NOPERM", "NOQUORUM", "NOLEASE"}, code)
 }
 
@@ -144,7 +146,7 @@ func (l *lease) keep() {
 	defer close(l.ended)
 	var denial error
 	renew := func() {
-		if isFinal(denial) {
+		if retry.IsFinal(denial) {
 			return
 		}
 		if err := l.hold(); err == nil || isDenial(err) {
@@ -206,7 +208,7 @@ func (l *lease) release(failure error) {
 
 func (l *lease) close() {
 	for _, s := range l.sentinels {
-		s.close()
+		s.Close()
 	}
 }
 

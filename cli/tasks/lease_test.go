@@ -6,6 +6,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"valkey/cli/remote"
 )
 
 // The sentinel's replies to TASK HOLD change during the task's first step, as when the `rolling` task has upgraded that
@@ -44,7 +46,7 @@ func TestOnlyALostLeaseEndsATask(t *testing.T) {
 				return denied
 			})
 			r := quietRunner(t)
-			r.sentinels, r.timeout = []*node{sentinel}, time.Hour
+			r.sentinels, r.timeout = []*remote.Node{sentinel}, time.Hour
 			must(t, r.lock(t.Context(), settleMax, "mymaster"))
 			p := &plan{healthy: func() error { return nil }, result: func() string { return "" }}
 			for range 2 {

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"valkey/cli/client"
+	"valkey/cli/remote"
+	"valkey/cli/report"
 	"valkey/cli/sentinels"
 	"valkey/internal/hosts"
 )
@@ -17,7 +19,7 @@ type machine struct {
 	host string
 	// aliases holds all known host names and IP addresses of the machine.
 	aliases []string
-	servers []*node
+	servers []*remote.Node
 	// sentinels holds the addresses of the machine's sentinels.
 	sentinels []string
 }
@@ -25,20 +27,22 @@ type machine struct {
 func (m *machine) String() string {
 	var parts []string
 	if len(m.servers) > 0 {
-		parts = append(parts, counted(len(m.servers), "server"))
+		parts = append(parts, report.Count(len(m.servers), "server"))
 	}
 	if len(m.sentinels) > 0 {
-		parts = append(parts, counted(len(m.sentinels), "sentinel"))
+		parts = append(parts, report.Count(len(m.sentinels), "sentinel"))
 	}
 	return m.host + " (" + strings.Join(parts, ", ") + ")"
 }
 
-func (m *machine) holds(server *node) bool { return slices.Contains(m.aliases, server.target.Host) }
+func (m *machine) holds(server *remote.Node) bool {
+	return slices.Contains(m.aliases, server.Target.Host)
+}
 
 // machines lists machines in the order in which they were discovered.
 type machines []*machine
 
-func (all machines) hold(server *node) bool {
+func (all machines) hold(server *remote.Node) bool {
 	return slices.ContainsFunc(all, func(m *machine) bool { return m.holds(server) })
 }
 
@@ -49,7 +53,7 @@ func (all *machines) at(ctx context.Context, host string) (*machine, error) {
 	if !hosts.IsHost(host, true) || host[0] == '-' {
 		return nil, fmt.Errorf("the sentinels name a host %q, which is no host name or address", host)
 	}
-	ctx, cancel := context.WithTimeout(ctx, answerMax)
+	ctx, cancel := context.WithTimeout(ctx, remote.AnswerMax)
 	defer cancel()
 	aliases, _ := net.DefaultResolver.LookupHost(ctx, host) // The operator's command may resolve a name that we cannot.
 	aliases = append(aliases, host)
@@ -65,9 +69,9 @@ func (all *machines) at(ctx context.Context, host string) (*machine, error) {
 }
 
 // add records the servers and sentinels of f under their machines.
-func (all *machines) add(ctx context.Context, f *fleet, listed []*node) error {
+func (all *machines) add(ctx context.Context, f *fleet, listed []*remote.Node) error {
 	for _, n := range f.servers() {
-		m, err := all.at(ctx, n.target.Host)
+		m, err := all.at(ctx, n.Target.Host)
 		if err != nil {
 			return err
 		}
@@ -93,20 +97,20 @@ func (all *machines) add(ctx context.Context, f *fleet, listed []*node) error {
 
 // announced returns the address under which the other sentinels know s. The command line may use another, such as
 // localhost.
-func announced(s *node, name string, listed []*node) string {
-	if status, _ := s.record("SENTINEL", "QUORUM", "STATUS"); status["address"] != "" {
+func announced(s *remote.Node, name string, listed []*remote.Node) string {
+	if status, _ := s.Record("SENTINEL", "QUORUM", "STATUS"); status["address"] != "" {
 		return status["address"]
 	}
 	// Valkey's sentinels have no group, and do not report their own address. Look for s among the peers of the other
 	// listed sentinels.
-	id, _ := s.repeatable("SENTINEL", "MYID")
+	id, _ := s.Repeatable("SENTINEL", "MYID")
 	for _, other := range listed {
 		v, _ := viewOf(other, name)
 		if i := slices.IndexFunc(v.peerRows, func(peer sentinels.Row) bool { return peer["runid"] == id.Str }); i >= 0 {
 			return v.peerRows[i].Addr()
 		}
 	}
-	return s.target.Address()
+	return s.Target.Address()
 }
 
 // withHostAsArgument replaces each {host} in a shell command with $1, quoted to suit the surrounding quotes. The shell

@@ -9,6 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"valkey/cli/remote"
+	"valkey/cli/report"
 	"valkey/internal/slot"
 	"valkey/store/rdb"
 )
@@ -30,7 +32,7 @@ type fetched struct {
 
 // fetchAll downloads a dump from each server to a scratch file in folder. It fetches several at once, since each may
 // wait for repl-diskless-sync-delay, and since that leaves slots less time to move.
-func (r *runner) fetchAll(ctx context.Context, servers []*node, folder string) ([]fetched, error) {
+func (r *runner) fetchAll(ctx context.Context, servers []*remote.Node, folder string) ([]fetched, error) {
 	all, workers := make([]fetched, len(servers)), make([]*runner, len(servers))
 	for i, n := range servers {
 		file, err := r.scratchFile(folder)
@@ -54,7 +56,7 @@ func (r *runner) fetchAll(ctx context.Context, servers []*node, folder string) (
 		}()
 	}
 	for done.Load() < int64(len(servers)) {
-		r.progress("waiting for %s", counted(int64(len(servers))-done.Load(), "dump"))
+		r.progress("waiting for %s", report.Count(int64(len(servers))-done.Load(), "dump"))
 		time.Sleep(pollEvery / 10)
 		for _, w := range workers {
 			r.metered.Add(w.metered.Swap(0))
@@ -111,6 +113,6 @@ func (d *shardDump) readMap() error {
 	}
 	d.hasMap = true
 	d.owned = *owned
-	d.hidden = *slotsWithout(allSlots(), owned)
+	d.hidden = *slot.Every().Without(owned)
 	return nil
 }

@@ -11,6 +11,10 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
+
+	"valkey/cli/remote"
+	"valkey/cli/report"
+	"valkey/cli/retry"
 )
 
 // plan is what a task is going to do.
@@ -69,21 +73,21 @@ const (
 	briefTrouble = 3 * time.Second
 )
 
-var errInterrupted = errors.New("interrupted")
-
 // runner holds the state that every task needs during one run.
 type runner struct {
 	Shell
 	settings
 	// sentinels are those on the command line. No other sentinel is contacted, so no other gets their password.
-	sentinels []*node
+	sentinels []*remote.Node
 	// servers holds a node for each server seen so far, by address.
-	servers map[string]*node
+	servers map[string]*remote.Node
 	// own holds further connections, which are closed when the task ends.
-	own []*node
+	own []*remote.Node
 
 	// absent lists the servers and sentinels that the task leaves out.
-	absent []*node
+	absent []*remote.Node
+	// absences has the reason for each of those.
+	absences map[*remote.Node]string
 	// majoritySuffices relaxes the health check to a majority of the sentinels, for a task that stops none of them.
 	majoritySuffices bool
 	// needsNoFailover relaxes the health check for a task that keeps the primary: it requires neither a majority nor a
@@ -127,12 +131,13 @@ func (r *runner) checked(format string, args ...any) {
 }
 
 func newRunner(shell Shell, set settings) *runner {
-	r := &runner{Shell: shell, settings: set, servers: map[string]*node{}, toldAt: time.Now()}
+	r := &runner{Shell: shell, settings: set, servers: map[string]*remote.Node{}, toldAt: time.Now()}
+	r.absences = map[*remote.Node]string{}
 	if shell.Group == nil {
 		return r
 	}
 	for _, t := range shell.Group.Sentinels() {
-		r.sentinels = append(r.sentinels, &node{kind: "sentinel", target: t})
+		r.sentinels = append(r.sentinels, &remote.Node{Kind: "sentinel", Target: t})
 	}
 	return r
 }
@@ -142,10 +147,10 @@ func (r *runner) close() {
 		_ = f.Close() // The file was only read, or is a scratch file.
 	}
 	for _, n := range slices.Concat(r.sentinels, r.own) {
-		n.close()
+		n.Close()
 	}
 	for _, n := range r.servers {
-		n.close()
+		n.Close()
 	}
 }
 
@@ -218,7 +223,7 @@ func (r *runner) take(ctx context.Context, p *plan, i int) error {
 		err = r.awaitWrites(ctx)
 	}
 	if err != nil && ctx.Err() != nil {
-		return errInterrupted // Report the interruption, not the error that it has caused.
+		return report.ErrInterrupted // Report the interruption, not the error that it has caused.
 	}
 	return err
 }
@@ -238,7 +243,7 @@ func (r *runner) confirm(ctx context.Context, question string) error {
 	}()
 	select {
 	case <-ctx.Done():
-		return errInterrupted
+		return report.ErrInterrupted
 	case line := <-answer:
 		if !strings.EqualFold(strings.TrimSpace(line), "yes") {
 			return errors.New("the answer was not yes")
@@ -259,22 +264,6 @@ func (r *runner) progress(format string, args ...any) {
 	}
 }
 
-// finalError marks an error that waiting will not cure, so polling stops at once.
-type finalError struct{ error }
-
-func (e finalError) Unwrap() error { return e.error }
-
-func final(format string, args ...any) error { return finalError{fmt.Errorf(format, args...)} }
-
-func isFinal(err error) bool {
-	_, found := errors.AsType[finalError](err)
-	return found
-}
-
-// busyError marks a condition that will clear by itself but may take long, such as loading. It restarts the timeout of
-// awaitWithin.
-type busyError struct{ error }
-
 // await polls obstacle until it returns nil, for up to --timeout.
 func (r *runner) await(ctx context.Context, obstacle func() error) error {
 	return r.awaitWithin(ctx, r.timeout, obstacle)
@@ -293,10 +282,10 @@ func (r *runner) awaitWithin(ctx context.Context, patience time.Duration, obstac
 		if err := r.beat(err); err != nil {
 			return err
 		}
-		if err = obstacle(); err == nil || isFinal(err) {
+		if err = obstacle(); err == nil || retry.IsFinal(err) {
 			return err
 		}
-		if _, busy := errors.AsType[busyError](err); busy {
+		if retry.IsBusy(err) {
 			end = time.Now().Add(patience)
 		}
 		if waited := time.Since(start); time.Now().After(end) || waited > r.timeout {
@@ -309,7 +298,7 @@ func (r *runner) awaitWithin(ctx context.Context, patience time.Duration, obstac
 		case <-time.After(pollEvery):
 		}
 	}
-	return errInterrupted
+	return report.ErrInterrupted
 }
 
 // beat runs the checks that can end any wait: r.service, which monitors that clients can write, and r.heartbeat. If the
@@ -323,12 +312,4 @@ func (r *runner) beat(obstacle error) error {
 		return fmt.Errorf("%w: %w", err, obstacle)
 	}
 	return err
-}
-
-// counted formats n with noun, in the plural unless n is 1.
-func counted[N int | int64 | uint64](n N, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
 }

@@ -5,6 +5,9 @@ import (
 	"fmt"
 	"slices"
 
+	"valkey/cli/remote"
+	"valkey/cli/report"
+	"valkey/cli/retry"
 	"valkey/cli/sentinels"
 )
 
@@ -23,8 +26,8 @@ func (a *automation) checkReady(context.Context) (string, error) {
 	if err != nil {
 		return fmt.Sprintf("The server serves its data. The sentinels cannot confirm its role: %v", err), nil
 	}
-	if n.info["role"] == "master" {
-		if !slices.ContainsFunc(all, func(v view) bool { return reaches(v.record, n.info["run_id"]) }) {
+	if n.Info["role"] == "master" {
+		if !slices.ContainsFunc(all, func(v view) bool { return reaches(v.record, n.Info["run_id"]) }) {
 			return "", fmt.Errorf("no sentinel reaches %s as the primary", n)
 		}
 		return "The server is the primary.", nil
@@ -33,21 +36,21 @@ func (a *automation) checkReady(context.Context) (string, error) {
 	if len(all) == 0 {
 		return "The server serves its data. No sentinel reaches the primary.", nil
 	}
-	if err := all.checkCandidate(n.info["run_id"]); err != nil {
+	if err := all.checkCandidate(n.Info["run_id"]); err != nil {
 		return "", fmt.Errorf("%s could not be promoted: %w", n, err)
 	}
 	return "The server is a replica that the sentinels see in sync.", nil
 }
 
 // checkServing refreshes n.info, and fails if n cannot serve data to clients.
-func checkServing(n *node) error {
-	if err := n.order("PING"); err != nil { // PING fails while a server loads, is busy, or cannot persist.
+func checkServing(n *remote.Node) error {
+	if err := n.Order("PING"); err != nil { // PING fails while a server loads, is busy, or cannot persist.
 		return err
 	}
-	if err := n.refresh(); err != nil {
+	if err := n.Refresh(); err != nil {
 		return err
 	}
-	if n.info["master_link_down_since_seconds"] == "-1" {
+	if n.Info["master_link_down_since_seconds"] == "-1" {
 		return fmt.Errorf("%s has not synchronized with its primary yet", n)
 	}
 	return nil
@@ -92,40 +95,40 @@ func (a *automation) checkWhole() error {
 	case err != nil:
 		return err
 	}
-	return each(a.sentinels, a.checkKnowsAll)
+	return remote.Each(a.sentinels, a.checkKnowsAll)
 }
 
 // errTooSmall returns the error for a working fleet that needs every one of its servers. Waiting cannot help if
 // --servers lists just those. Otherwise another may be starting, of which the sentinels know nothing yet.
 func (a *automation) errTooSmall(f *fleet) error {
 	size := len(f.servers())
-	err := fmt.Errorf("%s is up with %s, but has none to spare: %s", f.name, counted(size, "server"),
+	err := fmt.Errorf("%s is up with %s, but has none to spare: %s", f.name, report.Count(size, "server"),
 		f.record["failover-obstacle"])
-	if len(a.declared) == size && each(a.sentinels, a.checkKnowsAll) == nil {
-		return finalError{err}
+	if len(a.declared) == size && remote.Each(a.sentinels, a.checkKnowsAll) == nil {
+		return retry.Final(err)
 	}
 	return err
 }
 
 // checkKnowsAll fails unless sentinel s reaches every server and sentinel listed on the command line.
-func (a *automation) checkKnowsAll(s *node) error {
+func (a *automation) checkKnowsAll(s *remote.Node) error {
 	v, err := viewOf(s, a.name)
 	if err != nil {
 		return err
 	}
 	for _, n := range a.declared {
-		if err := n.refresh(); err != nil {
+		if err := n.Refresh(); err != nil {
 			return err
 		}
-		if reaches(v.record, n.info["run_id"]) {
+		if reaches(v.record, n.Info["run_id"]) {
 			continue
 		}
-		if err := (witnesses{v}).checkCandidate(n.info["run_id"]); err != nil {
+		if err := (witnesses{v}).checkCandidate(n.Info["run_id"]); err != nil {
 			return fmt.Errorf("%s: %w", n, err)
 		}
 	}
-	return each(a.sentinels, func(peer *node) error {
-		id, err := peer.repeatable("SENTINEL", "MYID")
+	return remote.Each(a.sentinels, func(peer *remote.Node) error {
+		id, err := peer.Repeatable("SENTINEL", "MYID")
 		known := slices.ContainsFunc(v.peerRows, func(row sentinels.Row) bool { return reaches(row, id.Str) })
 		if err == nil && peer != s && !known {
 			return fmt.Errorf("%s does not reach %s", s, peer)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"valkey/cli/report"
 	"valkey/internal/slot"
 )
 
@@ -83,14 +84,14 @@ func (t *reshaping) newPlan(title string) *plan {
 		healthy: func() error { return nil }, // Each move waits only for its own two shards.
 		abort: func() string {
 			return fmt.Sprintf("%d of %s have moved, and a move that is under way ends by itself. No key is lost: "+
-				"run the task again to continue", t.moved, counted(t.total, "slot"))
+				"run the task again to continue", t.moved, report.Count(t.total, "slot"))
 		},
 	}
 	for _, err := range t.cluster.unread {
 		p.note("a primary is left out, as it does not tell whether it is a shard: %v", err)
 	}
 	for _, s := range t.cluster.shards {
-		if s.speaker.info.Int("shard_superseded_slots") > 0 {
+		if s.speaker.Info.Int("shard_superseded_slots") > 0 {
 			p.note("%s", s.describeSuperseded())
 		}
 	}
@@ -100,7 +101,7 @@ func (t *reshaping) newPlan(title string) *plan {
 func (s *strictShard) describeSuperseded() string {
 	return fmt.Sprintf("%s hides keys in some of %s, of which another shard has had a newer version. Save them with "+
 		"BGSAVE on %s, and delete them there with CLUSTER FLUSHSLOT", s.name,
-		describeSlots(s.slotMap.slots(slotSuperseded)), s.primary.target.Address())
+		describeSlots(s.slotMap.slots(slotSuperseded)), s.primary.Target.Address())
 }
 
 // awaitRest waits until no slot is moving, and updates t.cluster. The shards are read one after the other, so it takes
@@ -176,7 +177,7 @@ func (t *reshaping) describeShares() string {
 	var parts []string
 	for _, s := range t.cluster.shards {
 		if s.name != t.leaving {
-			parts = append(parts, fmt.Sprintf("%s has %s", s.name, counted(s.owned().Len(), "slot")))
+			parts = append(parts, fmt.Sprintf("%s has %s", s.name, report.Count(s.owned().Len(), "slot")))
 		}
 	}
 	return strings.Join(parts, ", ")
@@ -206,7 +207,7 @@ func (t *reshaping) addMoves(p *plan, transfers []transfer) error {
 		incoming[tr.to] += bytes
 		t.total += tr.slots.Len()
 		p.add(func(ctx context.Context) error { return t.transfer(ctx, tr) }, "move %s from %s to %s, about %s",
-			describeSlots(tr.slots), tr.from, tr.to, size(bytes))
+			describeSlots(tr.slots), tr.from, tr.to, report.Size(bytes))
 	}
 	for _, s := range t.cluster.shards {
 		if bytes, receives := incoming[s.name]; receives {
@@ -220,13 +221,13 @@ func (t *reshaping) addMoves(p *plan, transfers []transfer) error {
 
 func checkTransfer(source, target *strictShard, slots *slot.Set) error {
 	for _, s := range []*strictShard{source, target} {
-		if s.primary.info.Int("shard_known_shards") < 2 {
+		if s.primary.Info.Int("shard_known_shards") < 2 {
 			return fmt.Errorf("%s and %s do not know each other: finish the shard add or shard remove that was "+
 				"interrupted, by running it again", source.name, target.name)
 		}
 	}
 	hidden := target.slotMap.slots(slotSuperseded)
-	if target.primary.info.Int("shard_superseded_slots") > 0 && hidden.Meets(slots) {
+	if target.primary.Info.Int("shard_superseded_slots") > 0 && hidden.Meets(slots) {
 		return fmt.Errorf("slots cannot move to %s: %s", target.name, target.describeSuperseded())
 	}
 	return nil

@@ -16,7 +16,7 @@ const claimLead = 1_000_000
 // addClaims adds steps that assign the slots which no shard owns, and updates shares to match. A shard that still holds
 // hidden keys of such a slot gets it, as those may be the last copy.
 func (t *reshaping) addClaims(p *plan, shares []share) error {
-	unowned := slotsWithout(allSlots(), t.cluster.ownedSlots())
+	unowned := slot.Every().Without(t.cluster.ownedSlots())
 	if unowned.Empty() {
 		return nil
 	}
@@ -28,7 +28,7 @@ func (t *reshaping) addClaims(p *plan, shares []share) error {
 	for i, s := range t.cluster.shards {
 		hidden := commonSlots(unowned, s.slotMap.slots(slotSuperseded))
 		shares[i].slots.Join(hidden)
-		unowned = slotsWithout(unowned, hidden)
+		unowned = unowned.Without(hidden)
 	}
 	nobody := share{slots: *unowned, leaving: true}
 	for _, tr := range planTransfers(append(slices.Clone(shares), nobody), false) {
@@ -36,7 +36,7 @@ func (t *reshaping) addClaims(p *plan, shares []share) error {
 	}
 	version := t.cluster.highestVersion() + claimLead
 	for i, s := range t.cluster.shards {
-		if claimed := slotsWithout(&shares[i].slots, s.owned()); !claimed.Empty() {
+		if claimed := shares[i].slots.Without(s.owned()); !claimed.Empty() {
 			p.add(func(ctx context.Context) error { return t.claim(ctx, s.name, claimed, version) },
 				"claim %s for %s", describeSlots(claimed), s.name)
 		}
@@ -81,7 +81,7 @@ func (r *runner) claim(ctx context.Context, name string, slots *slot.Set, versio
 			return s.checkAtRest()
 		}
 		command := append([]string{"SLOTMAP", "CLAIM", strconv.FormatInt(version, 10)}, slotBounds(slots)...)
-		if _, err := s.primary.do(command...); err != nil {
+		if _, err := s.primary.Do(command...); err != nil {
 			return err
 		}
 		return fmt.Errorf("the claim of %s has yet to reach the disks of all its members", name)

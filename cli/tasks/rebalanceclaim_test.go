@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"valkey/cli/remote"
 	"valkey/cli/sentinels"
 	"valkey/internal/slot"
 )
@@ -13,7 +14,7 @@ import (
 // holds keys in 200-299, hidden from clients.
 func clusterWithGap(knownShards string) *strictCluster {
 	shard := func(name string, runs ...slotRun) *strictShard {
-		speaker := &node{info: sentinels.Row{"shard_known_shards": knownShards}}
+		speaker := &remote.Node{Info: sentinels.Row{"shard_known_shards": knownShards}}
 		return &strictShard{fleet: &fleet{name: name}, speaker: speaker, slotMap: runs}
 	}
 	return &strictCluster{shards: []*strictShard{

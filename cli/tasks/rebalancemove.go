@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"valkey/cli/remote"
+	"valkey/cli/retry"
 	"valkey/cli/sentinels"
 	"valkey/internal/slot"
 )
@@ -41,7 +43,7 @@ func (m *chunkMove) advance() error {
 	if err != nil {
 		return err
 	}
-	left := slotsWithout(m.slots, target.owned())
+	left := m.slots.Without(target.owned())
 	if left.Empty() {
 		return nil
 	}
@@ -50,14 +52,14 @@ func (m *chunkMove) advance() error {
 			return err
 		}
 	}
-	if gone := slotsWithout(left, source.owned()); !gone.Empty() {
+	if gone := left.Without(source.owned()); !gone.Empty() {
 		return fmt.Errorf("neither %s nor %s owns %s", m.from, m.to, describeSlots(gone))
 	}
 	if m.running {
 		return m.noteFailure(source, target, left)
 	}
 	if time.Now().Before(m.retryAt) {
-		return busyError{errors.New("the next attempt is due soon")}
+		return retry.Busy(errors.New("the next attempt is due soon"))
 	}
 	return m.begin(source, target, left)
 }
@@ -66,17 +68,17 @@ func (m *chunkMove) begin(source, target *strictShard, slots *slot.Set) error {
 	if err := m.lease.check(); err != nil {
 		return err
 	}
-	id, err := target.primary.repeatable("CLUSTER", "MYID")
+	id, err := target.primary.Repeatable("CLUSTER", "MYID")
 	if err != nil {
 		return err
 	}
 	command := append([]string{"CLUSTER", "MIGRATESLOTS", "SLOTSRANGE"}, slotBounds(slots)...)
-	if _, err := source.primary.do(append(command, "NODE", id.Str)...); err != nil {
+	if _, err := source.primary.Do(append(command, "NODE", id.Str)...); err != nil {
 		return err // After a failover, the source may not know the target's new primary yet.
 	}
 	m.attempts++
 	m.running = true
-	return busyError{fmt.Errorf("%s is moving slots", m.from)}
+	return retry.Busy(fmt.Errorf("%s is moving slots", m.from))
 }
 
 func (m *chunkMove) noteFailure(source, target *strictShard, slots *slot.Set) error {
@@ -92,17 +94,17 @@ func (m *chunkMove) noteFailure(source, target *strictShard, slots *slot.Set) er
 	failure := fmt.Errorf("attempt %d of %d to move %s has failed: %s", m.attempts, moveAttemptsMax,
 		describeSlots(slots), strings.Join(causes, ", and "))
 	if m.attempts == moveAttemptsMax {
-		return finalError{failure}
+		return retry.Final(failure)
 	}
 	m.say("      %v", failure)
 	m.running = false
 	m.retryAt = time.Now().Add(movePauseFirst << (m.attempts - 1))
-	return busyError{failure}
+	return retry.Busy(failure)
 }
 
 // lastFailure returns the message of n's latest failed migration of exactly these slots, or "".
-func lastFailure(n *node, slots *slot.Set) string {
-	jobs, _ := n.repeatable("CLUSTER", "GETSLOTMIGRATIONS") // If the server is gone, the next attempt reports that.
+func lastFailure(n *remote.Node, slots *slot.Set) string {
+	jobs, _ := n.Repeatable("CLUSTER", "GETSLOTMIGRATIONS") // If the server is gone, the next attempt reports that.
 	var latest sentinels.Row
 	for _, job := range sentinels.Rows(jobs) {
 		failed := job["state"] != "success" && job["slot_ranges"] == slot.RangesText(slots.Ranges())

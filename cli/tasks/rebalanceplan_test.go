@@ -101,7 +101,7 @@ func TestRemovalMovesOnlyTheLeaversSlotsToTheSmallestShards(t *testing.T) {
 }
 
 func TestNewShardsGetOneRangeEachWhereverARunStops(t *testing.T) {
-	before := []share{{name: "one", slots: *allSlots()}, {name: "two"}, {name: "three"}}
+	before := []share{{name: "one", slots: *slot.Every()}, {name: "two"}, {name: "three"}}
 	var done []transfer
 	for _, tr := range planTransfers(before, true) {
 		for _, chunk := range new(slotSizes).chunks(tr.slots) {

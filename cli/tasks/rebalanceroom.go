@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 
+	"valkey/cli/remote"
+	"valkey/cli/report"
 	"valkey/cli/sentinels"
 	"valkey/internal/slot"
 )
@@ -13,7 +15,7 @@ import (
 // measureSlots estimates each slot's size by dividing the shard's memory in proportion to the slots' key counts, as
 // hash tags may crowd a few slots.
 func (s *strictShard) measureSlots() (*slotSizes, error) {
-	stats, err := s.primary.repeatable("CLUSTER", "SLOT-STATS", "SLOTSRANGE", "0", strconv.Itoa(slot.Count-1))
+	stats, err := s.primary.Repeatable("CLUSTER", "SLOT-STATS", "SLOTSRANGE", "0", strconv.Itoa(slot.Count-1))
 	if err != nil {
 		return nil, err
 	}
@@ -23,7 +25,7 @@ func (s *strictShard) measureSlots() (*slotSizes, error) {
 			sizes[f[0].Int] = sentinels.Fields(f[1]).Int("key-count")
 		}
 	}
-	keys, bytes := sizes.of(owned), s.primary.info.Int("used_memory_dataset")
+	keys, bytes := sizes.of(owned), s.primary.Info.Int("used_memory_dataset")
 	for n := range owned.All() {
 		switch {
 		case keys > 0:
@@ -38,9 +40,10 @@ func (s *strictShard) measureSlots() (*slotSizes, error) {
 // checkRoom checks that target can take bytes more. It fails if target would exceed maxmemory and refuse writes, and
 // asks the operator if target would evict keys or lacks disk space.
 func (t *reshaping) checkRoom(p *plan, target *strictShard, bytes int64) error {
-	info := target.primary.info
-	limit, free := info.Int("maxmemory"), max(info.Int("maxmemory")-countedMemory(target.primary), 0)
-	room := fmt.Sprintf("%s has %s free below its maxmemory, and gets about %s", target.name, size(free), size(bytes))
+	info := target.primary.Info
+	limit, free := info.Int("maxmemory"), max(info.Int("maxmemory")-target.primary.CountedMemory(), 0)
+	room := fmt.Sprintf("%s has %s free below its maxmemory, and gets about %s", target.name, report.Size(free),
+		report.Size(bytes))
 	switch {
 	case limit == 0:
 	case bytes <= free:
@@ -51,7 +54,7 @@ func (t *reshaping) checkRoom(p *plan, target *strictShard, bytes int64) error {
 		p.doubt("%s, so it evicts keys or refuses the slots", room)
 	}
 	for _, n := range t.answering([]*strictShard{target}) {
-		disk, err := n.repeatable("LOADRDB", spaceForData)
+		disk, err := n.Repeatable("LOADRDB", spaceForData)
 		if err == nil && disk.Int != noLimit && disk.Int < bytes {
 			p.doubt("%s. A shard whose disks are full takes no writes", describeRoom(n.String(), disk.Int, bytes))
 		}
@@ -61,13 +64,13 @@ func (t *reshaping) checkRoom(p *plan, target *strictShard, bytes int64) error {
 
 // checkModules fails if a target lacks a module that source has, and so could not hold its values. A replica stops at
 // the first such value, and its shard serves nothing once too few replicas are left.
-func checkModules(source *node, targets []*node) error {
-	needed, err := source.repeatable("INFO", "modules")
+func checkModules(source *remote.Node, targets []*remote.Node) error {
+	needed, err := source.Repeatable("INFO", "modules")
 	if err != nil {
 		return err
 	}
-	return each(targets, func(n *node) error {
-		loaded, err := n.repeatable("INFO", "modules")
+	return remote.Each(targets, func(n *remote.Node) error {
+		loaded, err := n.Repeatable("INFO", "modules")
 		if err != nil {
 			return err
 		}

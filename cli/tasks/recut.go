@@ -110,14 +110,14 @@ func (b *clusterBackup) inputFor(ctx context.Context, slots *slot.Set) (*input, 
 	// The dump that owns most of the slots comes first, and supplies the data that cannot be merged, such as search
 	// indexes.
 	sources := []*shardDump{slices.MinFunc(b.dumps, func(x, y *shardDump) int {
-		return without(*slots, &x.owned).Len() - without(*slots, &y.owned).Len()
+		return slots.Without(&x.owned).Len() - slots.Without(&y.owned).Len()
 	})}
 	for _, d := range b.dumps {
 		if d != sources[0] && (d.owned.Meets(slots) || d.filled.Meets(slots)) {
 			sources = append(sources, d)
 		}
 	}
-	if d := sources[0]; len(sources) == 1 && d.hidden.Empty() && without(d.filled, slots).Empty() {
+	if d := sources[0]; len(sources) == 1 && d.hidden.Empty() && d.filled.Without(slots).Empty() {
 		return d.input, nil
 	}
 	in, c, err := b.beginInput(slots, sources)

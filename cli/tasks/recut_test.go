@@ -62,14 +62,3 @@ func TestRecutTakesEachKeyOnce(t *testing.T) {
 		}
 	}
 }
-
-func FuzzParseMembers(f *testing.F) {
-	f.Add("a 10.0.0.1:1@2 myself,master - 0 0 1 connected 0-5 7 [8->-b]\nb :0@0 slave,fail,noaddr a 0 0 1 down 9-99999\n")
-	f.Fuzz(func(t *testing.T, text string) {
-		for _, m := range parseMembers(text) {
-			if m.id == "" || m.primary == "" {
-				t.Errorf("a member is %+v", m)
-			}
-		}
-	})
-}

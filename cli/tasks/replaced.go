@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"time"
 
+	"valkey/cli/remote"
 	"valkey/internal/vfs"
 )
 
@@ -79,7 +80,7 @@ func (s *restore) saveBy(ctx context.Context, copyAll func(context.Context) erro
 	defer cancel()
 	done := make(chan error, 1)
 	go func() { done <- copyAll(ctx) }() // The goroutine ends with ctx, and saveBy waits for it.
-	noCopy := errors.New("no copy of the present data arrives from " + addresses(s.primaries()))
+	noCopy := errors.New("no copy of the present data arrives from " + remote.Addresses(s.primaries()))
 	for {
 		select {
 		case err := <-done:

@@ -17,7 +17,7 @@ func (c *change) checkReserve() error {
 		return nil
 	}
 	primary := c.fleet.primary
-	before, _ := primary.record("CONFIG", "GET", "maxclients", "maxclients-reserved", "priority-subnets")
+	before, _ := primary.Record("CONFIG", "GET", "maxclients", "maxclients-reserved", "priority-subnets")
 	if before.Int("maxclients") == 0 { // Redis 6 refuses a multi-name CONFIG GET, and lacks maxclients-reserved.
 		return nil
 	}
@@ -26,7 +26,7 @@ func (c *change) checkReserve() error {
 	if !hasReserve(after) {
 		return nil
 	}
-	clients, _ := primary.otherClients() // If CLIENT LIST is denied, the check passes.
+	clients, _ := primary.OtherClients() // If CLIENT LIST is denied, the check passes.
 	if !shutsOut(after, clients) || shutsOut(before, clients) {
 		return nil
 	}

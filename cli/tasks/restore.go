@@ -11,6 +11,9 @@ import (
 	"time"
 
 	"valkey/cli/client"
+	"valkey/cli/remote"
+	"valkey/cli/report"
+	"valkey/cli/retry"
 )
 
 const (
@@ -112,7 +115,7 @@ func (s *restore) planFleet(ctx context.Context, name string, in *input) (_ *pla
 	if u.fleet, err = s.findFleet(ctx, name); err != nil {
 		return nil, err
 	}
-	if u.fleet.primary.info["shard_id"] != "" {
+	if u.fleet.primary.Info["shard_id"] != "" {
 		return nil, errLateShard(name)
 	}
 	if err := cmp.Or(u.prepare(), s.preparePause(u.fleet)); err != nil {
@@ -153,13 +156,13 @@ func (s *restore) plan(subject string, save func(context.Context) error) *plan {
 			p.note("the data is replaced in place: %s %s", primary, inPlaceCost)
 		}
 		if !s.loadsInOneStep {
-			p.add(u.load, text, primary.target.Address())
+			p.add(u.load, text, primary.Target.Address())
 		}
 		if note := noteSetAside(u.fleet.servers()); note != "" {
 			p.note("%s", note)
 		}
-		if limit := primary.info.Int("maxmemory"); limit > 0 && u.input.memory() > limit+limit/2 {
-			p.note("%s may refuse the file, which takes about %s: raise maxmemory", primary, size(u.input.memory()))
+		if limit := primary.Info.Int("maxmemory"); limit > 0 && u.input.memory() > limit+limit/2 {
+			p.note("%s may refuse the file, which takes about %s: raise maxmemory", primary, report.Size(u.input.memory()))
 		}
 	}
 	if s.loadsInOneStep {
@@ -170,13 +173,13 @@ func (s *restore) plan(subject string, save func(context.Context) error) *plan {
 		p.add(s.pause, "pause failovers")
 		release += ", and resume failovers"
 	}
-	p.question = fmt.Sprintf("Replace all data of %s (%s)%s?", subject, counted(keys, "key"), way)
+	p.question = fmt.Sprintf("Replace all data of %s (%s)%s?", subject, report.Count(keys, "key"), way)
 	if s.noSave {
 		p.add(s.holdWrites, "refuse writes")
-		p.note("the present data (%s) is not saved, and no server sets it aside", counted(keys, "key"))
+		p.note("the present data (%s) is not saved, and no server sets it aside", report.Count(keys, "key"))
 		p.question = strings.TrimSuffix(p.question, "?") + ", without saving it?"
 	} else {
-		p.add(save, "refuse writes, and save the present data (%s) to %s", counted(keys, "key"), s.replaced)
+		p.add(save, "refuse writes, and save the present data (%s) to %s", report.Count(keys, "key"), s.replaced)
 	}
 	p.add(s.commit, "switch to the file's data%s", way)
 	p.addRecovery(s.onAll((*upload).awaitCopies), "wait until the replicas and the primary's files have it")
@@ -211,7 +214,7 @@ func (s *restore) guard(subject string, check func() error) {
 			}
 		}
 		err := check()
-		if s.committed && client.Code("OOM").In(refusal(err)) {
+		if s.committed && client.Code("OOM").In(remote.Refusal(err)) {
 			return nil
 		}
 		return err
@@ -253,8 +256,8 @@ func (s *restore) preparePause(f *fleet) error {
 	if f.confirmed {
 		s.pauses = append(s.pauses, f.name)
 	}
-	return s.anySentinel(func(n *node) error {
-		known, err := n.knows("sentinel|pause")
+	return s.anySentinel(func(n *remote.Node) error {
+		known, err := n.Knows("sentinel|pause")
 		if err == nil && !known {
 			return fmt.Errorf("%s has no SENTINEL PAUSE, like Valkey's sentinel: upgrade it, or restore by hand", n)
 		}
@@ -272,7 +275,7 @@ func (s *restore) keepsPrimary(u *upload) error {
 	case u.owner == nil:
 		u.fleet = f
 	case f.primary != u.fleet.primary:
-		return final("%s has become the primary", f.primary)
+		return retry.Finalf("%s has become the primary", f.primary)
 	}
 	return nil
 }
@@ -301,7 +304,7 @@ func (s *restore) tend() error {
 // restore then continues without a pause, and fails if a failover happens.
 func (s *restore) pause(context.Context) error {
 	err := s.askForPause()
-	if client.OlderMembers.In(refusal(err)) {
+	if client.OlderMembers.In(remote.Refusal(err)) {
 		s.pausedAt = time.Time{}
 		s.say("Note: failovers are not paused: %v", err)
 		return nil
@@ -319,7 +322,7 @@ func (s *restore) askForPause() error {
 func (s *restore) orderForPauses(subcommand string, args ...string) (first error) {
 	for _, name := range s.pauses {
 		command := append([]string{"SENTINEL", subcommand, name}, args...)
-		first = cmp.Or(first, s.anySentinel(func(n *node) error { return n.order(command...) }))
+		first = cmp.Or(first, s.anySentinel(func(n *remote.Node) error { return n.Order(command...) }))
 	}
 	return first
 }
@@ -334,7 +337,7 @@ func (s *restore) commit(ctx context.Context) error {
 	}
 	for _, u := range s.uploads {
 		_, err := u.send("COMMIT")
-		s.committed = s.committed || refusal(err) == ""
+		s.committed = s.committed || remote.Refusal(err) == ""
 		if err != nil {
 			return err
 		}
@@ -364,7 +367,7 @@ func (s *restore) result() string {
 		keys += u.status.Int("keys")
 		expired += u.status.Int("expired")
 	}
-	text := fmt.Sprintf("Restored %s; %d had expired.", counted(keys, "key"), expired)
+	text := fmt.Sprintf("Restored %s; %d had expired.", report.Count(keys, "key"), expired)
 	if s.saved {
 		text += " The replaced data is in " + s.replaced + "."
 	}

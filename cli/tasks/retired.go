@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"valkey/cli/remote"
 	"valkey/cli/sentinels"
 )
 
@@ -83,7 +84,7 @@ func (a *automation) forgetAtSentinels(ctx context.Context) (forgotten []string,
 
 // retiredAt returns the records of the instances that sentinel s should forget, or an error if that cannot be decided
 // yet.
-func (a *automation) retiredAt(s *node) ([]sentinels.Row, error) {
+func (a *automation) retiredAt(s *remote.Node) ([]sentinels.Row, error) {
 	v, err := viewOf(s, a.name)
 	if err != nil {
 		return nil, err
@@ -100,7 +101,7 @@ func (a *automation) retiredAt(s *node) ([]sentinels.Row, error) {
 		return nil, err
 	}
 	primary := a.server(v.record)
-	if err := primary.refresh(); err != nil {
+	if err := primary.Refresh(); err != nil {
 		return nil, err
 	}
 	for _, row := range gone {
@@ -112,29 +113,29 @@ func (a *automation) retiredAt(s *node) ([]sentinels.Row, error) {
 }
 
 // showsLife reports whether an unreachable instance may be alive, like a new one whose name does not resolve yet.
-func showsLife(row sentinels.Row, primary *node) bool {
+func showsLife(row sentinels.Row, primary *remote.Node) bool {
 	if !strings.Contains(row["flags"], "s_down") {
 		return true
 	}
 	if strings.Contains(row["flags"], "sentinel") {
 		return row.Int("last-hello-message") < helloSilenceMin.Milliseconds()
 	}
-	return slices.ContainsFunc(primary.info.Replicas(), func(r sentinels.Row) bool { return r.Addr() == row.Addr() })
+	return slices.ContainsFunc(primary.Info.Replicas(), func(r sentinels.Row) bool { return r.Addr() == row.Addr() })
 }
 
-func (a *automation) forget(s *node, gone []sentinels.Row) error {
-	members, err := s.repeatable("SENTINEL", "QUORUM", "MEMBERS")
-	if err != nil && refusal(err) == "" { // Valkey's sentinels have no group, and refuse this.
+func (a *automation) forget(s *remote.Node, gone []sentinels.Row) error {
+	members, err := s.Repeatable("SENTINEL", "QUORUM", "MEMBERS")
+	if err != nil && remote.Refusal(err) == "" { // Valkey's sentinels have no group, and refuse this.
 		return err
 	}
 	for _, member := range sentinels.Rows(members) {
 		if !slices.ContainsFunc(gone, func(row sentinels.Row) bool { return row["runid"] == member["id"] }) {
 			continue
 		}
-		if err := s.order("SENTINEL", "QUORUM", "REMOVE", member["id"]); err != nil {
+		if err := s.Order("SENTINEL", "QUORUM", "REMOVE", member["id"]); err != nil {
 			return err
 		}
 	}
 	literal := strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`) // RESET takes a pattern.
-	return s.order("SENTINEL", "RESET", literal.Replace(a.name))
+	return s.Order("SENTINEL", "RESET", literal.Replace(a.name))
 }

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"valkey/cli/options"
+	"valkey/cli/remote"
+	"valkey/cli/report"
 	"valkey/cli/sentinels"
 )
 
@@ -58,18 +60,18 @@ func (r *runner) planRolling(ctx context.Context, _ []string) (*plan, error) {
 	if err := r.settle(ctx, t.healthy); err != nil {
 		return nil, err
 	}
-	if err := each(r.sentinels, checkCoordinated); err != nil {
+	if err := remote.Each(r.sentinels, checkCoordinated); err != nil {
 		return nil, err
 	}
 	slices.SortStableFunc(all, func(a, b *machine) int { return len(t.ledFrom(a)) - len(t.ledFrom(b)) })
 	t.left = slices.Clone(all)
 	p := &plan{
-		title:   fmt.Sprintf("Run %q for %s, one at a time", r.command, counted(len(all), "machine")),
+		title:   fmt.Sprintf("Run %q for %s, one at a time", r.command, report.Count(len(all), "machine")),
 		healthy: t.healthy, abort: t.abort,
 		result: func() string { return "All machines are done, and the fleet is healthy." },
 	}
 	t.noteUnseen(p)
-	var servers []*node
+	var servers []*remote.Node
 	for _, f := range t.fleets {
 		servers = append(servers, f.servers()...)
 	}
@@ -81,7 +83,7 @@ func (r *runner) planRolling(ctx context.Context, _ []string) (*plan, error) {
 		for _, f := range t.ledFrom(m) {
 			noteWarnings(p, f)
 			p.add(func(ctx context.Context) error { return t.handOver(ctx, f.name, m) },
-				"hand %s over from %s, by a coordinated failover", f.name, f.primary.target.Address())
+				"hand %s over from %s, by a coordinated failover", f.name, f.primary.Target.Address())
 		}
 		p.add(func(ctx context.Context) error { return t.visit(ctx, m) },
 			"run the command for %s, and wait until the fleet is healthy", m)
@@ -157,7 +159,7 @@ func (t *rolling) ledFrom(m *machine) []*fleet {
 // checkMachine fails if a fleet could not keep accepting writes while m is down.
 func (t *rolling) checkMachine(p *plan, m *machine) error {
 	for _, f := range t.fleets {
-		here := len(slices.DeleteFunc(f.servers(), func(n *node) bool { return !m.holds(n) }))
+		here := len(slices.DeleteFunc(f.servers(), func(n *remote.Node) bool { return !m.holds(n) }))
 		if m.holds(f.primary) && successor(f, machines{m}) == nil {
 			return fmt.Errorf("no replica on another machine than %s could take over %s", m.host, f.name)
 		}
@@ -169,13 +171,13 @@ func (t *rolling) checkMachine(p *plan, m *machine) error {
 				return err
 			}
 		}
-		limits, err := f.primary.record("CONFIG", "GET", "min-*")
+		limits, err := f.primary.Record("CONFIG", "GET", "min-*")
 		if err != nil {
 			return err
 		}
 		needed := max(limits.Int("min-sync-replicas"), limits.Int("min-slaves-to-write"))
 		if left := int64(len(f.replicas) - here); here > 0 && left < needed {
-			return fmt.Errorf("%s needs %s to take writes, and has %d without %s", f.name, counted(needed, "replica"), left,
+			return fmt.Errorf("%s needs %s to take writes, and has %d without %s", f.name, report.Count(needed, "replica"), left,
 				m.host)
 		}
 	}
@@ -200,21 +202,21 @@ func noteWarnings(p *plan, f *fleet) {
 // checkReturn fails if the primary lacks the primaryauth that its replicas need, as it may if it has never been a
 // replica. It could then not log in to its successor.
 func checkReturn(f *fleet) error {
-	own, _, err := f.primary.directive("masterauth")
+	own, _, err := f.primary.Directive("masterauth")
 	if err != nil || own != "" {
 		return err
 	}
-	return each(f.replicas, func(n *node) error {
-		password, _, err := n.directive("masterauth")
-		if password != "" && n.loggedIn {
+	return remote.Each(f.replicas, func(n *remote.Node) error {
+		password, _, err := n.Directive("masterauth")
+		if password != "" && n.LoggedIn {
 			return fmt.Errorf("%s has no primaryauth, and could not follow its successor: set it there", f.primary)
 		}
 		return err
 	})
 }
 
-func checkCoordinated(s *node) error {
-	v, err := s.repeatable("INFO", "server")
+func checkCoordinated(s *remote.Node) error {
+	v, err := s.Repeatable("INFO", "server")
 	if err == nil && options.Atoi(sentinels.Info(v)["valkey_version"]) < 9 {
 		return fmt.Errorf("%s has no coordinated failover, and any other may lose writes: replace the sentinels first", s)
 	}
@@ -281,7 +283,7 @@ func (t *rolling) handOver(ctx context.Context, name string, m *machine) error {
 		return fmt.Errorf("the failover was given up, and %s is still the primary: see SENTINEL HISTORY %s",
 			current().primary, name)
 	}
-	t.say("      the primary is %s", current().primary.target.Address())
+	t.say("      the primary is %s", current().primary.Target.Address())
 	return nil
 }
 
@@ -289,15 +291,15 @@ func (t *rolling) handOver(ctx context.Context, name string, m *machine) error {
 // members do not vote in the elections of Valkey's sentinels, and only members accept a target.
 func (t *rolling) orderFailover(f *fleet, from *machine) error {
 	args := []string{"SENTINEL", "FAILOVER", f.name, "COORDINATED"}
-	order := func(s *node) error {
-		_, err := s.do(args...)
-		if strings.HasPrefix(refusal(err), "INPROG") {
+	order := func(s *remote.Node) error {
+		_, err := s.Do(args...)
+		if strings.HasPrefix(remote.Refusal(err), "INPROG") {
 			return nil
 		}
 		return err
 	}
 	for _, s := range t.sentinels {
-		status, _ := s.record("SENTINEL", "QUORUM", "STATUS") // Valkey's sentinels refuse this.
+		status, _ := s.Record("SENTINEL", "QUORUM", "STATUS") // Valkey's sentinels refuse this.
 		if _, err := local(s, "MASTER", f.name); err != nil || status["in-contact"] != "yes" {
 			continue
 		}
@@ -305,7 +307,7 @@ func (t *rolling) orderFailover(f *fleet, from *machine) error {
 		if to == nil {
 			to = successor(f, machines{from})
 		}
-		takesTarget, _ := s.knows("sentinel|pause") // FAILOVER TO and PAUSE came in the same release.
+		takesTarget, _ := s.Knows("sentinel|pause") // FAILOVER TO and PAUSE came in the same release.
 		if takesTarget && to != nil && slices.ContainsFunc(f.replicas, t.left.hold) {
 			args = append(args, "TO", to["ip"], to["port"])
 		}
@@ -353,8 +355,8 @@ func (t *rolling) restart(ctx context.Context, m *machine, command, host string)
 // runIDs returns the concatenated run ids of m's servers that answer. The result changes when one stops or restarts.
 func runIDs(m *machine) (ids string) {
 	for _, n := range m.servers {
-		if n.refresh() == nil {
-			ids += n.info["run_id"]
+		if n.Refresh() == nil {
+			ids += n.Info["run_id"]
 		}
 	}
 	return ids
@@ -364,7 +366,7 @@ func runIDs(m *machine) (ids string) {
 // down; only --timeout does.
 func (t *rolling) runCommand(interrupted context.Context, command, host string) error {
 	if interrupted.Err() != nil {
-		return errInterrupted
+		return report.ErrInterrupted
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(interrupted), t.timeout)
 	defer cancel()
@@ -373,7 +375,7 @@ func (t *rolling) runCommand(interrupted context.Context, command, host string) 
 	cmd.Stdout = t.Out
 	cmd.Stderr = t.Errs
 	cmd.Env = append(cmd.Environ(), holderVariable+"="+t.holder)
-	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(syscall.SIGTERM) }, answerMax
+	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(syscall.SIGTERM) }, remote.AnswerMax
 	switch err := cmd.Run(); {
 	case ctx.Err() != nil:
 		return fmt.Errorf("the command has not ended within %s; what it has started may still run", t.timeout)

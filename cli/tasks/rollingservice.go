@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 	"strconv"
+
+	"valkey/cli/remote"
 )
 
 // seen returns the fleets whose servers accept the task's login.
@@ -33,9 +35,9 @@ func (t *rolling) prepareHandBack(f *fleet) {
 
 // orderReturn requests a coordinated failover back to f.primary, the server that was the primary when f was read.
 func (t *rolling) orderReturn(f *fleet) error {
-	former := f.primary.target
-	return t.anySentinel(func(s *node) error {
-		_, err := s.do("SENTINEL", "FAILOVER", f.name, "COORDINATED", "TO", former.Host, strconv.Itoa(former.Port))
+	former := f.primary.Target
+	return t.anySentinel(func(s *remote.Node) error {
+		_, err := s.Do("SENTINEL", "FAILOVER", f.name, "COORDINATED", "TO", former.Host, strconv.Itoa(former.Port))
 		return err
 	})
 }
@@ -45,10 +47,10 @@ func (t *rolling) addHandBack(f *fleet, key string, order func() error) {
 		return
 	}
 	t.handBacks = append(t.handBacks, func() error {
-		if leads, _ := f.primary.checkWrites(key); leads || f.checkWrites(key) == nil {
+		if leads, _ := tryWrite(f.primary, key); leads || f.checkWrites(key) == nil {
 			return nil
 		}
-		t.say("      handing back to %s", f.primary.target.Address())
+		t.say("      handing back to %s", f.primary.Target.Address())
 		return order()
 	})
 }

@@ -5,6 +5,9 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+
+	"valkey/cli/remote"
+	"valkey/cli/report"
 )
 
 // The subcommands of LOADRDB that report free disk space.
@@ -20,16 +23,16 @@ const noLimit = -1
 
 // need returns how many bytes server is going to write, given its free space. It may return a cheap overestimate, as
 // long as that does not exceed free.
-type need func(server *node, free int64) int64
+type need func(server *remote.Node, free int64) int64
 
 // shortDisks returns a line for each server whose free disk space is less than it needs, so that the operator can fix
 // all at once. The other servers get a "Checked:" line in the plan. step is spaceForData or spaceForAny.
-func (r *runner) shortDisks(servers []*node, step string, needs need) (lines string, err error) {
-	var untold []*node
+func (r *runner) shortDisks(servers []*remote.Node, step string, needs need) (lines string, err error) {
+	var untold []*remote.Node
 	for _, n := range servers {
-		free, err := n.repeatable("LOADRDB", step)
+		free, err := n.Repeatable("LOADRDB", step)
 		switch {
-		case refusal(err) != "": // Valkey and releases up to 0.5.0 lack these subcommands.
+		case remote.Refusal(err) != "": // Valkey and releases up to 0.5.0 lack these subcommands.
 			untold = append(untold, n)
 			continue
 		case err != nil:
@@ -45,13 +48,13 @@ func (r *runner) shortDisks(servers []*node, step string, needs need) (lines str
 		}
 	}
 	if len(untold) > 0 {
-		r.caveat("the free disk space of %s could not be checked", addresses(untold))
+		r.caveat("the free disk space of %s could not be checked", remote.Addresses(untold))
 	}
 	return lines, nil
 }
 
 func describeRoom(place string, free, needed int64) string {
-	return fmt.Sprintf("%s has %s free on its disk, and needs about %s", place, size(free), size(needed))
+	return fmt.Sprintf("%s has %s free on its disk, and needs about %s", place, report.Size(free), report.Size(needed))
 }
 
 // byteCounter is a writer that only counts.
@@ -70,15 +73,15 @@ func (r *runner) dumpSize(ctx context.Context, f *fleet) need {
 	if i := slices.IndexFunc(f.replicas, isLinked); i >= 0 {
 		source = f.replicas[i]
 	}
-	bound := source.info.Int("used_memory")
+	bound := source.Info.Int("used_memory")
 	measure := sync.OnceValue(func() int64 {
 		var count byteCounter
 		if r.fetch(ctx, source, &count) != nil {
-			return source.info.Int("used_memory_dataset")
+			return source.Info.Int("used_memory_dataset")
 		}
 		return int64(count)
 	})
-	return func(_ *node, free int64) int64 {
+	return func(_ *remote.Node, free int64) int64 {
 		if free >= bound || free == 0 {
 			return bound
 		}
@@ -86,14 +89,16 @@ func (r *runner) dumpSize(ctx context.Context, f *fleet) need {
 	}
 }
 
-func isLinked(replica *node) bool { return replica.info["master_link_status"] == "up" }
+func isLinked(replica *remote.Node) bool { return replica.Info["master_link_status"] == "up" }
 
 // noteSetAside returns a note naming the servers that have set-aside data from earlier histories, or "". Such data
 // takes disk space, and survives a restore.
-func noteSetAside(servers []*node) string {
-	keepers := slices.DeleteFunc(slices.Clone(servers), func(n *node) bool { return n.info.Int("set_aside_items") == 0 })
+func noteSetAside(servers []*remote.Node) string {
+	keepers := slices.DeleteFunc(slices.Clone(servers), func(n *remote.Node) bool {
+		return n.Info.Int("set_aside_items") == 0
+	})
 	if len(keepers) == 0 {
 		return ""
 	}
-	return "data that was set aside stays on " + addresses(keepers) + ": see set-aside list"
+	return "data that was set aside stays on " + remote.Addresses(keepers) + ": see set-aside list"
 }

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"valkey/cli/client"
+	"valkey/cli/remote"
+	"valkey/cli/report"
 )
 
 // rotation is the state of rotate-password. It keeps two invariants, both even across restarts: every node accepts the
@@ -31,7 +33,7 @@ func (r *runner) planRotation(ctx context.Context, _ []string) (*plan, error) {
 	if err := t.findFleets(ctx); err != nil {
 		return nil, err
 	}
-	if forSentinels == "" && r.SharedPassword && r.user == "" && r.sentinels[0].loggedIn {
+	if forSentinels == "" && r.SharedPassword && r.user == "" && r.sentinels[0].LoggedIn {
 		// The sentinels' shared password changes too, but only if the rotation includes every primary that they watch.
 		// Otherwise the clients of the other primaries would still need the old one.
 		if watched, err := r.watched(); err == nil && len(watched) == len(t.fleets) {
@@ -48,7 +50,7 @@ func (r *runner) planRotation(ctx context.Context, _ []string) (*plan, error) {
 		if err := t.planSentinels(forSentinels); err != nil {
 			return nil, err
 		}
-	} else if r.sentinels[0].loggedIn && r.user == "" {
+	} else if r.sentinels[0].LoggedIn && r.user == "" {
 		t.plan.note("the sentinels' own password stays; VALKEYCLI_NEW_SENTINEL_AUTH changes it")
 	}
 	t.plan.add(t.reconnect, "log in everywhere again")
@@ -63,7 +65,7 @@ func (t *rotation) expect(forServers, forSentinels string) {
 	}
 	t.sparePassword = forServers
 	for _, s := range t.sentinels {
-		s.spare = forSentinels
+		s.Spare = forSentinels
 	}
 }
 
@@ -76,9 +78,9 @@ func (t *rotation) findFleets(ctx context.Context) error {
 		return err
 	}
 	var listed []string
-	if err := each(t.sentinels, func(s *node) error {
-		id, err := s.repeatable("SENTINEL", "MYID")
-		if err != nil && s.suspect {
+	if err := remote.Each(t.sentinels, func(s *remote.Node) error {
+		id, err := s.Repeatable("SENTINEL", "MYID")
+		if err != nil && s.Suspect {
 			return fmt.Errorf("%w\nA machine that misses the new password would be locked out. Start it; if it is gone "+
 				"for good, run forget-retired, and leave it out of --sentinel", err)
 		}
@@ -118,8 +120,8 @@ func (t *rotation) healthy() error {
 func (t *rotation) planAccount(a *account, switches ...step) {
 	p := t.plan
 	t.hasOld = t.hasOld || a.others > 0
-	p.add(func(context.Context) error { return each(a.nodes, saveUsers) }, "check that the %s can write their files: %s",
-		a.where, addresses(a.nodes))
+	p.add(func(context.Context) error { return remote.Each(a.nodes, saveUsers) },
+		"check that the %s can write their files: %s", a.where, remote.Addresses(a.nodes))
 	if !t.finish {
 		p.add(a.addPassword, "add the new password to the user %s on the %s", a.name, a.where)
 	}
@@ -127,18 +129,19 @@ func (t *rotation) planAccount(a *account, switches ...step) {
 	if !t.finish {
 		return
 	}
-	p.add(a.removeOthers, "remove %s from the user %s on the %s", counted(a.others, "other password"), a.name, a.where)
+	p.add(a.removeOthers, "remove %s from the user %s on the %s", report.Count(a.others, "other password"), a.name,
+		a.where)
 	if a.others > 1 {
 		p.question = fmt.Sprintf("The user %s has %d other passwords. Remove them all?", a.name, a.others)
 	}
 }
 
 func (t *rotation) planServers(password string) error {
-	var servers, replicating []*node
+	var servers, replicating []*remote.Node
 	for _, f := range t.fleets {
 		servers = append(servers, f.servers()...)
 		for _, n := range f.replicas {
-			if len(followers(n)) > 0 {
+			if len(n.Followers()) > 0 {
 				t.plan.note("%s feeds further replicas, whose passwords you have to change by hand", n)
 			}
 		}
@@ -151,10 +154,10 @@ func (t *rotation) planServers(password string) error {
 		return err
 	}
 	for _, n := range servers {
-		if n.info["config_file"] == "" {
+		if n.Info["config_file"] == "" {
 			return fmt.Errorf("%s has no configuration file, and would return to the old password when it restarts", n)
 		}
-		user, _, err := n.directive("masteruser")
+		user, _, err := n.Directive("masteruser")
 		if err != nil {
 			return err
 		}
@@ -164,7 +167,7 @@ func (t *rotation) planServers(password string) error {
 	}
 	var switches []step
 	if len(replicating) > 0 {
-		switches = append(switches, step{text: "set primaryauth on " + addresses(replicating),
+		switches = append(switches, step{text: "set primaryauth on " + remote.Addresses(replicating),
 			run: func(context.Context) error { return setAndRewrite(replicating, "masterauth", password) }})
 	}
 	for _, f := range t.fleets {
@@ -174,7 +177,7 @@ func (t *rotation) planServers(password string) error {
 		}
 		for _, s := range watchers { // One step per sentinel, as each then reopens its links.
 			switches = append(switches, step{text: fmt.Sprintf("set auth-pass of %s on %s", f.name, s),
-				run: func(context.Context) error { return s.order("SENTINEL", "SET", f.name, "auth-pass", password) }})
+				run: func(context.Context) error { return s.Order("SENTINEL", "SET", f.name, "auth-pass", password) }})
 		}
 	}
 	t.planAccount(a, switches...)
@@ -194,7 +197,7 @@ func (t *rotation) noteClients(a *account) {
 	const hostsShown = 10
 	var hosts []string
 	for _, n := range a.nodes {
-		clients, _ := n.otherClients() // The note is only advice.
+		clients, _ := n.OtherClients() // The note is only advice.
 		for _, c := range clients {
 			ofFleet := strings.HasPrefix(c["name"], "sentinel-") || strings.ContainsAny(c["flags"], "SM")
 			if c["user"] == a.name && !ofFleet {
@@ -206,7 +209,7 @@ func (t *rotation) noteClients(a *account) {
 	if len(hosts) == 0 {
 		return
 	}
-	connections := counted(len(hosts), "connection")
+	connections := report.Count(len(hosts), "connection")
 	slices.Sort(hosts)
 	if hosts = slices.Compact(hosts); len(hosts) > hostsShown {
 		hosts = append(hosts[:hostsShown], "...")
@@ -215,38 +218,38 @@ func (t *rotation) noteClients(a *account) {
 		"when it reconnects, as after a failover", a.name, connections, strings.Join(hosts, ", "))
 }
 
-func setAndRewrite(servers []*node, name, value string) error {
-	return each(servers, func(n *node) error {
-		if err := n.order("CONFIG", "SET", name, value); err != nil {
+func setAndRewrite(servers []*remote.Node, name, value string) error {
+	return remote.Each(servers, func(n *remote.Node) error {
+		if err := n.Order("CONFIG", "SET", name, value); err != nil {
 			return err
 		}
-		return n.order("CONFIG", "REWRITE")
+		return n.Order("CONFIG", "REWRITE")
 	})
 }
 
 // replaceRequirepass sets requirepass on the servers that have one. It runs only with --finish, since setting the
 // directive removes all other passwords.
-func replaceRequirepass(servers []*node, password string) error {
-	return each(servers, func(n *node) error {
-		if old, _, err := n.directive("requirepass"); err != nil || old == "" {
+func replaceRequirepass(servers []*remote.Node, password string) error {
+	return remote.Each(servers, func(n *remote.Node) error {
+		if old, _, err := n.Directive("requirepass"); err != nil || old == "" {
 			return err
 		}
-		return setAndRewrite([]*node{n}, "requirepass", password)
+		return setAndRewrite([]*remote.Node{n}, "requirepass", password)
 	})
 }
 
 // loggedInAs returns the sentinels that log in to f's servers as user. Sentinels do not reveal their auth-user, so it
 // reads the primary's CLIENT LIST.
-func (t *rotation) loggedInAs(f *fleet, user string) (watchers []*node, err error) {
-	clients, err := f.primary.repeatable("CLIENT", "LIST")
+func (t *rotation) loggedInAs(f *fleet, user string) (watchers []*remote.Node, err error) {
+	clients, err := f.primary.Repeatable("CLIENT", "LIST")
 	if err != nil {
 		return nil, err
 	}
-	err = each(t.sentinels, func(s *node) error {
+	err = remote.Each(t.sentinels, func(s *remote.Node) error {
 		if _, err := local(s, "MASTER", f.name); notWatched(err) {
 			return nil
 		}
-		id, err := s.repeatable("SENTINEL", "MYID")
+		id, err := s.Repeatable("SENTINEL", "MYID")
 		if err != nil {
 			return err
 		}
@@ -270,7 +273,7 @@ func (t *rotation) planSentinels(password string) error {
 	}
 	var switches []step
 	for _, s := range t.sentinels {
-		c, err := s.record("SENTINEL", "CONFIG", "GET", "sentinel-*")
+		c, err := s.Record("SENTINEL", "CONFIG", "GET", "sentinel-*")
 		if err != nil {
 			return err
 		}
@@ -283,17 +286,17 @@ func (t *rotation) planSentinels(password string) error {
 		}
 		switches = append(switches, step{text: fmt.Sprintf("set sentinel-pass on %s", s), run: func(context.Context) error {
 			if user != c["sentinel-user"] {
-				if err := s.order("SENTINEL", "CONFIG", "SET", "sentinel-user", user); err != nil {
+				if err := s.Order("SENTINEL", "CONFIG", "SET", "sentinel-user", user); err != nil {
 					return err
 				}
 			}
-			return s.order("SENTINEL", "CONFIG", "SET", "sentinel-pass", password)
+			return s.Order("SENTINEL", "CONFIG", "SET", "sentinel-pass", password)
 		}})
 	}
 	t.planAccount(a, switches...)
 	if t.finish && a.name == "default" {
 		t.plan.add(func(context.Context) error {
-			return each(t.sentinels, func(s *node) error { return t.replaceSentinelRequirepass(s, password) })
+			return remote.Each(t.sentinels, func(s *remote.Node) error { return t.replaceSentinelRequirepass(s, password) })
 		}, "replace requirepass on the sentinels")
 	}
 	return nil
@@ -301,8 +304,8 @@ func (t *rotation) planSentinels(password string) error {
 
 // replaceSentinelRequirepass sets requirepass on s. Unless s has a sentinel-user, it also clears sentinel-pass, so that
 // the file has the password in a single line, as before the rotation.
-func (t *rotation) replaceSentinelRequirepass(s *node, password string) error {
-	c, err := s.record("SENTINEL", "CONFIG", "GET", "sentinel-user")
+func (t *rotation) replaceSentinelRequirepass(s *remote.Node, password string) error {
+	c, err := s.Record("SENTINEL", "CONFIG", "GET", "sentinel-user")
 	if err != nil {
 		return err
 	}
@@ -310,7 +313,7 @@ func (t *rotation) replaceSentinelRequirepass(s *node, password string) error {
 	if c["sentinel-user"] == "" {
 		args = append(args, "sentinel-pass", "")
 	}
-	if err = s.order(args...); refusal(err) != "" && !client.NotSaved.In(refusal(err)) {
+	if err = s.Order(args...); remote.Refusal(err) != "" && !client.NotSaved.In(remote.Refusal(err)) {
 		t.say("Note: %s cannot change requirepass. The line stays in its file, where \"user default\" overrides it", s)
 		return nil
 	}

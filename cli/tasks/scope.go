@@ -8,6 +8,9 @@ import (
 	"strings"
 	"time"
 
+	"valkey/cli/remote"
+	"valkey/cli/report"
+	"valkey/cli/retry"
 	"valkey/cli/sentinels"
 	"valkey/internal/slot"
 )
@@ -27,18 +30,18 @@ func (s scope) String() string {
 	case len(s.names) == 1:
 		return s.names[0]
 	case len(s.names) > namesShown:
-		return "the cluster of " + counted(len(s.names), "shard")
+		return "the cluster of " + report.Count(len(s.names), "shard")
 	}
 	return "the cluster of " + strings.Join(s.names, ", ")
 }
 
 func errChoose(names []string) error {
-	return final("there are %d primaries: choose with --primary-name %s", len(names), strings.Join(names, "|"))
+	return retry.Finalf("there are %d primaries: choose with --primary-name %s", len(names), strings.Join(names, "|"))
 }
 
 // errLateShard stops a task that treated a shard as a standalone fleet, because none of its servers answered at first.
 func errLateShard(name string) error {
-	return final("%s has turned out to be a shard of a strict cluster: run the task again", name)
+	return retry.Finalf("%s has turned out to be a shard of a strict cluster: run the task again", name)
 }
 
 // findScope returns the fleet or cluster that the task covers. It needs no --primary-name if the sentinels watch only
@@ -88,7 +91,7 @@ func (r *runner) clusterOf(name string) (*strictCluster, error) {
 // primary's last INFO.
 func (r *runner) isKnownShard(name string) bool {
 	f, err := r.locate(name)
-	return err == nil && (f.record["shard-id"] != "" || f.primary.info["shard_id"] != "")
+	return err == nil && (f.record["shard-id"] != "" || f.primary.Info["shard_id"] != "")
 }
 
 // checkComplete fails if c lacks any watched shard. Unlike checkWhole, it also requires the shards that have no slots,
@@ -108,7 +111,7 @@ func (r *runner) checkComplete(c *strictCluster) error {
 
 // shardRecords returns the rows of a sentinel's list of primaries that describe shards of a strict cluster.
 func (r *runner) shardRecords() (records []sentinels.Row, err error) {
-	err = r.anySentinel(func(s *node) error {
+	err = r.anySentinel(func(s *remote.Node) error {
 		v, err := local(s, "MASTERS")
 		records = slices.DeleteFunc(sentinels.Rows(v), func(p sentinels.Row) bool { return p["shard-id"] == "" })
 		return err
@@ -180,7 +183,7 @@ func (c *strictCluster) checkOwners() error {
 	if owned.Len() == slot.Count {
 		return nil
 	}
-	missing := describeSlots(slotsWithout(allSlots(), &owned))
+	missing := describeSlots(slot.Every().Without(&owned))
 	if err := c.checkWhole(); err != nil {
 		return fmt.Errorf("no shard that answers owns %s: %w", missing, err)
 	}
@@ -191,11 +194,11 @@ func (c *strictCluster) checkOwners() error {
 // not a shard.
 func (f *fleet) checkShard() error {
 	switch p := f.primary; {
-	case p.info["shard_id"] == "":
+	case p.Info["shard_id"] == "":
 		return nil
-	case p.info.Int("shard_unmet_replicas") > 0:
+	case p.Info.Int("shard_unmet_replicas") > 0:
 		return fmt.Errorf("%s does not reach all its replicas on the cluster bus", p)
-	case p.info.Int("shard_unsettled_slots") > 0:
+	case p.Info.Int("shard_unsettled_slots") > 0:
 		return fmt.Errorf("%s has slots that wait for another shard's answer", p)
 	}
 	return nil

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"valkey/cli/client"
+	"valkey/cli/remote"
+	"valkey/cli/retry"
 	"valkey/internal/slot"
 )
 
@@ -57,8 +59,8 @@ func (s *service) look() error {
 	if s.stoppedAt.IsZero() {
 		s.stoppedAt = began
 	}
-	if isFinal(err) || time.Since(s.stoppedAt) > s.limit {
-		return final("%w: %w", errStalled, err)
+	if retry.IsFinal(err) || time.Since(s.stoppedAt) > s.limit {
+		return retry.Finalf("%w: %w", errStalled, err)
 	}
 	return err
 }
@@ -69,7 +71,7 @@ func (s *service) watch() error {
 	if s == nil || time.Since(s.checkedAt) < probeEvery {
 		return nil
 	}
-	if err := s.look(); isFinal(err) {
+	if err := s.look(); retry.IsFinal(err) {
 		return err
 	}
 	return nil
@@ -99,7 +101,7 @@ func checkWritesOf(fleets []*fleet) error {
 func (f *fleet) checkWrites(key string) error {
 	var first, deserted error
 	for _, n := range f.servers() {
-		leads, err := n.checkWrites(key)
+		leads, err := tryWrite(n, key)
 		switch {
 		case lacksReplicas(err):
 			deserted = cmp.Or(deserted, err)
@@ -115,61 +117,56 @@ func (f *fleet) checkWrites(key string) error {
 // lacksReplicas reports whether err is a primary's refusal to write for lack of replicas. A shard puts CLUSTERDOWN
 // before the code.
 func lacksReplicas(err error) bool {
-	text := strings.TrimPrefix(refusal(err), "CLUSTERDOWN ")
+	text := strings.TrimPrefix(remote.Refusal(err), "CLUSTERDOWN ")
 	return client.Code("NOREPLICAS").In(text) || client.Code("NOSYNCREPLICAS").In(text)
 }
 
-// checkWrites reports whether n is a primary, and if so tests a write over a new connection. The write is a SET XX of a
+// tryWrite reports whether n is a primary, and if so tests a write over a new connection. The write is a SET XX of a
 // key that does not exist, which goes through all of the server's checks but changes nothing. On a shard of a strict
 // cluster, key is replaced by one in a slot that the shard owns now.
-func (n *node) checkWrites(key string) (leads bool, err error) {
-	newcomer := n.another()
-	defer newcomer.close()
-	newcomer.patience = briefTrouble
-	if err := newcomer.refresh(); err != nil || newcomer.info["role"] != "master" {
+func tryWrite(n *remote.Node, key string) (leads bool, err error) {
+	newcomer := n.Another()
+	defer newcomer.Close()
+	newcomer.Patience = briefTrouble
+	if err := newcomer.Refresh(); err != nil || newcomer.Info["role"] != "master" {
 		return false, err
 	}
-	if newcomer.info["shard_id"] != "" {
-		owned, _ := slot.ParseRanges(newcomer.info["shard_slot_ranges"]) // A shard without slots is judged by its INFO.
+	if newcomer.Info["shard_id"] != "" {
+		owned, _ := slot.ParseRanges(newcomer.Info["shard_slot_ranges"]) // A shard without slots is judged by its INFO.
 		if owned.Empty() {
-			return true, newcomer.inferWrites()
+			return true, inferWrites(newcomer)
 		}
 		key = probeKeyIn(owned)
 	}
-	if !n.deniesProbe {
-		_, err := newcomer.do("SET", key, "", "XX")
-		n.deniesProbe = client.Code("NOPERM").In(refusal(err)) || client.UnknownCommand.In(refusal(err))
-		hasMoved := newcomer.info["shard_id"] != "" && client.Code("MOVED").In(refusal(err))
-		if !n.deniesProbe && !hasMoved {
+	if !n.DeniesProbe {
+		_, err := newcomer.Do("SET", key, "", "XX")
+		n.DeniesProbe = client.Code("NOPERM").In(remote.Refusal(err)) || client.UnknownCommand.In(remote.Refusal(err))
+		hasMoved := newcomer.Info["shard_id"] != "" && client.Code("MOVED").In(remote.Refusal(err))
+		if !n.DeniesProbe && !hasMoved {
 			return true, err
 		}
 	}
-	return true, newcomer.inferWrites()
+	return true, inferWrites(newcomer)
 }
 
 // inferWrites judges from INFO whether n would accept writes. It replaces the test write for a user that may only
 // administer, or a shard that owns no slot.
-func (n *node) inferWrites() error {
-	if err := n.order("PING"); err != nil && !isFinal(err) { // PING fails while a server cannot persist.
+func inferWrites(n *remote.Node) error {
+	if err := n.Order("PING"); err != nil && !retry.IsFinal(err) { // PING fails while a server cannot persist.
 		return err
 	}
-	limits, _ := n.record("CONFIG", "GET", "min-slaves-to-write") // CONFIG may be switched off.
-	good, limit := n.info["min_slaves_good_slaves"], n.info.Int("maxmemory")
-	refusedWith := func(text string) error { return refusalError{n, "writes", text} }
+	limits, _ := n.Record("CONFIG", "GET", "min-slaves-to-write") // CONFIG may be switched off.
+	good, limit := n.Info["min_slaves_good_slaves"], n.Info.Int("maxmemory")
+	refusedWith := func(text string) error { return remote.RefusalError{Node: n, What: "writes", Text: text} }
 	switch {
-	case good != "" && n.info.Int("min_slaves_good_slaves") < limits.Int("min-slaves-to-write"):
+	case good != "" && n.Info.Int("min_slaves_good_slaves") < limits.Int("min-slaves-to-write"):
 		return refusedWith("NOREPLICAS fewer than min-replicas-to-write replicas are good: " + good)
-	case n.info["maxmemory_policy"] == "noeviction" && limit > 0 && countedMemory(n) > limit:
+	case n.Info["maxmemory_policy"] == "noeviction" && limit > 0 && n.CountedMemory() > limit:
 		return refusedWith("OOM it uses more than maxmemory")
-	case n.info.Int("min_sync_replicas") > 0 && n.info.Int("sync_lease_ms") == 0:
-		return refusedWith("NOSYNCREPLICAS " + n.info["sync_obstacle"])
+	case n.Info.Int("min_sync_replicas") > 0 && n.Info.Int("sync_lease_ms") == 0:
+		return refusedWith("NOSYNCREPLICAS " + n.Info["sync_obstacle"])
 	}
 	return nil
-}
-
-// countedMemory returns the memory use that n compares with maxmemory.
-func countedMemory(n *node) int64 {
-	return n.info.Int("used_memory") - n.info.Int("mem_not_counted_for_evict")
 }
 
 // checkWrites fails if any shard with slots refuses writes.

@@ -9,6 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"valkey/cli/remote"
+	"valkey/cli/retry"
 	"valkey/internal/slot"
 )
 
@@ -16,7 +18,7 @@ func bulk(text string) string { return fmt.Sprintf("$%d\r\n%s\r\n", len(text), t
 
 // fakeServer starts a fake server that answers INFO with info. replies maps the prefixes of other commands to their
 // replies.
-func fakeServer(t *testing.T, info string, replies map[string]string) *node {
+func fakeServer(t *testing.T, info string, replies map[string]string) *remote.Node {
 	t.Helper()
 	n := fakeNode(t, "server", func(command string) string {
 		for start, reply := range replies {
@@ -29,7 +31,7 @@ func fakeServer(t *testing.T, info string, replies map[string]string) *node {
 		}
 		return "+OK\r\n"
 	})
-	must(t, n.refresh())
+	must(t, n.Refresh())
 	return n
 }
 
@@ -87,7 +89,7 @@ func TestWritesAreChecked(t *testing.T) {
 func TestSuccessorOfACutOffPrimaryCounts(t *testing.T) {
 	for role, want := range map[string]string{"master": "<nil>", "slave": "NOREPLICAS"} {
 		f := &fleet{primary: fakeServer(t, "role:master", map[string]string{"SET": "-NOREPLICAS too few"})}
-		f.replicas = []*node{fakeServer(t, "role:"+role, nil)}
+		f.replicas = []*remote.Node{fakeServer(t, "role:"+role, nil)}
 		if err := f.checkWrites(probeKey); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("beside a %s: %v", role, err)
 		}
@@ -97,7 +99,7 @@ func TestSuccessorOfACutOffPrimaryCounts(t *testing.T) {
 func TestSuccessorOfACutOffShardPrimaryCounts(t *testing.T) {
 	const info = "role:master shard_id:s1 shard_slot_ranges:0-99"
 	f := &fleet{primary: fakeServer(t, info, map[string]string{"SET": "-CLUSTERDOWN NOSYNCREPLICAS no lease"})}
-	f.replicas = []*node{fakeServer(t, info, nil)}
+	f.replicas = []*remote.Node{fakeServer(t, info, nil)}
 	must(t, f.checkWrites(probeKey))
 }
 
@@ -122,11 +124,11 @@ func TestConfigureForeseesAStop(t *testing.T) {
 		{"stop-writes-on-bgsave-error", "no", "yes", linked + "rdb_last_bgsave_status:err", "has failed"},
 	} {
 		replica := fakeServer(t, c.replica, map[string]string{"LOADRDB SPACE": ":0"})
-		f := &fleet{primary: fakeServer(t, primary, map[string]string{"LOADRDB": ":9999"}), replicas: []*node{replica}}
+		f := &fleet{primary: fakeServer(t, primary, map[string]string{"LOADRDB": ":9999"}), replicas: []*remote.Node{replica}}
 		f.confirmed = true
 		task := &change{runner: quietRunner(t), fleet: f, order: f.servers(), name: c.name, value: c.value}
-		task.before = map[*node]string{f.primary: c.before, replica: c.before}
-		task.leaveOut(&node{kind: "server"}, silent)
+		task.before = map[*remote.Node]string{f.primary: c.before, replica: c.before}
+		task.leaveOut(&remote.Node{Kind: "server"}, silent)
 		if err := task.checkValue(t.Context()); !strings.Contains(fmt.Sprint(err), c.want) {
 			t.Errorf("%+v: %v", c, err)
 		}
@@ -162,7 +164,7 @@ func TestHarmlessTasksNeedNoConsent(t *testing.T) {
 		t.Errorf("rolling on a full disk notes %q, and asks %q", p.notes, p.question)
 	}
 	for name, undone := range map[string]bool{"hz": false, "maxmemory": true} {
-		if err := (&change{fleet: full, name: name}).checkWrites(); isFinal(err) != undone {
+		if err := (&change{fleet: full, name: name}).checkWrites(); retry.IsFinal(err) != undone {
 			t.Errorf("after a change of %s, %v is misjudged", name, err)
 		}
 	}

@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	"valkey/cli/client"
+	"valkey/cli/remote"
+	"valkey/cli/report"
 	"valkey/cli/sentinels"
 	"valkey/frontend/resp"
 )
@@ -14,14 +16,14 @@ import (
 // keptItem is an entry of SETASIDE LIST: data that a server has saved to disk rather than destroy it.
 type keptItem struct {
 	sentinels.Row
-	server *node
+	server *remote.Node
 	// primary is the primary of the server's fleet, which has the current data.
-	primary *node
+	primary *remote.Node
 	files   []string
 }
 
 // id returns HOST:PORT/NAME, which is unique across servers.
-func (it keptItem) id() string { return it.server.target.Address() + "/" + it.Row["name"] }
+func (it keptItem) id() string { return it.server.Target.Address() + "/" + it.Row["name"] }
 
 // keptItems lists the items of every server. Servers that do not answer are reported in unasked rather than err, so
 // that they do not hide the others' items. A server of a release without SETASIDE has no items.
@@ -32,15 +34,15 @@ func (r *runner) keptItems() (items []keptItem, unasked error, err error) {
 	}
 	for _, f := range fleets {
 		for _, n := range f.servers() {
-			v, err := n.repeatable("SETASIDE", "LIST")
-			if err != nil && !client.UnknownCommand.In(refusal(err)) {
+			v, err := n.Repeatable("SETASIDE", "LIST")
+			if err != nil && !client.UnknownCommand.In(remote.Refusal(err)) {
 				unasked = errors.Join(unasked, err)
 			}
 			if err != nil {
 				continue
 			}
-			replaced, err := n.repeatable("SETASIDE", "REPLACED")
-			if err != nil && refusal(err) == "" { // Release 0.6.0 lacks the subcommand.
+			replaced, err := n.Repeatable("SETASIDE", "REPLACED")
+			if err != nil && remote.Refusal(err) == "" { // Release 0.6.0 lacks the subcommand.
 				unasked = errors.Join(unasked, err)
 			}
 			for _, e := range slices.Concat(v.Elems, replaced.Elems) {
@@ -69,7 +71,7 @@ func (it keptItem) isReplacedLog() bool {
 // fleet by itself.
 func (r *runner) keepers() (fleets []*fleet, err error) {
 	if r.Group == nil {
-		n := &node{kind: "server", target: r.Target}
+		n := &remote.Node{Kind: "server", Target: r.Target}
 		r.servers[r.Target.Address()] = n
 		return []*fleet{{primary: n}}, nil
 	}
@@ -105,9 +107,9 @@ func (it keptItem) content() string {
 	if it.Row["form"] == "tail" {
 		what = "the last writes"
 	} else if keys := it.Int("keys"); keys > 0 {
-		what += ", " + counted(keys, "key")
+		what += ", " + report.Count(keys, "key")
 	}
-	return what + ", " + size(it.Int("bytes"))
+	return what + ", " + report.Size(it.Int("bytes"))
 }
 
 func (r *runner) planKeptList(context.Context, []string) (*plan, error) {
@@ -128,7 +130,7 @@ func (r *runner) planKeptList(context.Context, []string) (*plan, error) {
 			r.say("  These replaced AOFs are kept for going back in time, and go by themselves:")
 		}
 		for _, it := range logs {
-			r.say("    %s: %s, %s", it.id(), size(it.Int("bytes")), it.Row["reason"])
+			r.say("    %s: %s, %s", it.id(), report.Size(it.Int("bytes")), it.Row["reason"])
 		}
 		if unasked != nil {
 			return fmt.Errorf("the list may be incomplete: %w", unasked)
@@ -148,7 +150,7 @@ func (r *runner) planKeptDelete(_ context.Context, args []string) (*plan, error)
 		result:   func() string { return "Deleted " + it.id() + "." },
 	}
 	p.addRecovery(func(context.Context) error {
-		_, err := it.server.do("SETASIDE", "DELETE", it.Row["name"])
+		_, err := it.server.Do("SETASIDE", "DELETE", it.Row["name"])
 		return err
 	}, "remove its files from "+it.Row["folder"])
 	return p, nil

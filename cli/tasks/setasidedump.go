@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strconv"
 
+	"valkey/cli/report"
 	"valkey/internal/datafile"
 )
 
@@ -126,7 +127,7 @@ func writeNew(name string, write func(io.Writer) error) error {
 
 func (d *keptDump) read(ctx context.Context, file string, to io.Writer) error {
 	for offset := int64(0); ctx.Err() == nil; {
-		v, err := d.item.server.repeatable("SETASIDE", "READ", d.item.Row["name"], file, strconv.FormatInt(offset, 10))
+		v, err := d.item.server.Repeatable("SETASIDE", "READ", d.item.Row["name"], file, strconv.FormatInt(offset, 10))
 		if err != nil || v.Str == "" {
 			return err
 		}
@@ -134,9 +135,9 @@ func (d *keptDump) read(ctx context.Context, file string, to io.Writer) error {
 			return err
 		}
 		offset += int64(len(v.Str))
-		d.progress("received %s of %s", size(offset), file)
+		d.progress("received %s of %s", report.Size(offset), file)
 	}
-	return errInterrupted
+	return report.ErrInterrupted
 }
 
 func (d *keptDump) fetchPresent(ctx context.Context) error {

@@ -11,6 +11,9 @@ import (
 	"strings"
 	"time"
 	"unicode"
+
+	"valkey/cli/remote"
+	"valkey/internal/slot"
 )
 
 // meetEvery is the interval between repetitions of CLUSTER MEET, which gives the handshake time to finish.
@@ -21,9 +24,9 @@ type addition struct {
 	*runner
 	name string
 	// listed holds the servers named on the command line.
-	listed []*node
+	listed []*remote.Node
 	// primary is the listed server that is, or is to be, the shard's primary.
-	primary *node
+	primary *remote.Node
 
 	// cluster is the cluster to join, or nil if the shard starts a new one.
 	cluster *strictCluster
@@ -49,7 +52,7 @@ func (r *runner) planShardAdd(ctx context.Context, args []string) (*plan, error)
 		t.listed = append(t.listed, n)
 	}
 	p := &plan{
-		title:   fmt.Sprintf("Add the shard %s on %s", t.name, addresses(t.listed)),
+		title:   fmt.Sprintf("Add the shard %s on %s", t.name, remote.Addresses(t.listed)),
 		healthy: func() error { return nil }, // Each step waits for its own preconditions.
 		abort:   func() string { return "No other shard has changed: run the task again to finish" },
 	}
@@ -73,7 +76,7 @@ func (r *runner) planShardAdd(ctx context.Context, args []string) (*plan, error)
 func (t *addition) addSteps(p *plan, watch *watch) error {
 	t.checkBusPorts(p, t.listed)
 	fresh := t.model != nil && (!t.isShard() || t.cluster.named(t.name).owned().Empty())
-	p.add(t.link, "make the other servers replicas of %s, and rewrite their files", t.primary.target.Address())
+	p.add(t.link, "make the other servers replicas of %s, and rewrite their files", t.primary.Target.Address())
 	p.add(watch.begin, "have the sentinels watch %s, and wait until it could fail over", t.name)
 	if t.cluster == nil {
 		p.add(t.beginCluster, "record a slot map with all slots")
@@ -160,17 +163,17 @@ func (t *addition) checkFirst(p *plan, unread []error) error {
 // link makes the other listed servers replicas of t.primary. It runs before the sentinels watch the shard, so that they
 // discover the replicas at once.
 func (t *addition) link(ctx context.Context) error {
-	primary := t.primary.target
+	primary := t.primary.Target
 	for _, n := range t.strays() {
-		if err := n.order("REPLICAOF", primary.Host, strconv.Itoa(primary.Port)); err != nil {
+		if err := n.Order("REPLICAOF", primary.Host, strconv.Itoa(primary.Port)); err != nil {
 			return err
 		}
 	}
 	for _, n := range t.listed {
-		if n.info["config_file"] == "" {
+		if n.Info["config_file"] == "" {
 			continue
 		}
-		if err := n.order("CONFIG", "REWRITE"); err != nil {
+		if err := n.Order("CONFIG", "REWRITE"); err != nil {
 			return err
 		}
 	}
@@ -179,10 +182,10 @@ func (t *addition) link(ctx context.Context) error {
 	}
 	f := &fleet{name: t.name, primary: t.primary}
 	return t.settle(ctx, func() error {
-		if err := f.primary.refresh(); err != nil {
+		if err := f.primary.Refresh(); err != nil {
 			return err
 		}
-		return each(t.replicas(), f.checkReplica)
+		return remote.Each(t.replicas(), f.checkReplica)
 	})
 }
 
@@ -193,7 +196,7 @@ func (t *addition) beginCluster(ctx context.Context) error {
 	if err := t.found(ctx, t.name, "ADOPT"); err != nil {
 		return err
 	}
-	if err := t.claim(ctx, t.name, allSlots(), 1); err != nil {
+	if err := t.claim(ctx, t.name, slot.Every(), 1); err != nil {
 		return err
 	}
 	if err := t.settle(ctx, func() error { return t.checkFounded(t.name) }); err != nil {
@@ -245,7 +248,7 @@ func (t *addition) checkMet(introduce bool) error {
 	for _, n := range t.listed {
 		strangers, err := strangersTo(n, others, ids)
 		if err == nil && introduce {
-			err = each(strangers, n.meet)
+			err = meet(n, strangers)
 		}
 		if err != nil {
 			return err
@@ -257,27 +260,29 @@ func (t *addition) checkMet(introduce bool) error {
 	if obstacle != nil {
 		return obstacle
 	}
-	return each(others, func(n *node) error {
+	return remote.Each(others, func(n *remote.Node) error {
 		strangers, err := strangersTo(n, t.listed, ids)
 		if len(strangers) == 0 {
 			return err
 		}
 		if introduce {
-			err = each(strangers, n.meet)
+			err = meet(n, strangers)
 		}
 		return cmp.Or(err, errStrangers(n, strangers))
 	})
 }
 
-// meet sends n a CLUSTER MEET for other. The cluster bus takes no host names, so it uses the IP address at which the
-// task reaches other.
-func (n *node) meet(other *node) error {
-	if err := other.refresh(); err != nil {
-		return err
-	}
-	ip, port, err := net.SplitHostPort(other.conn.RemoteAddr().String())
-	if err != nil {
-		return err
-	}
-	return n.order("CLUSTER", "MEET", ip, port, other.info["shard_bus_port"])
+// meet sends n a CLUSTER MEET for each of others. The cluster bus takes no host names, so it uses the IP address at
+// which the task reaches them.
+func meet(n *remote.Node, others []*remote.Node) error {
+	return remote.Each(others, func(other *remote.Node) error {
+		if err := other.Refresh(); err != nil {
+			return err
+		}
+		ip, port, err := net.SplitHostPort(other.Conn.RemoteAddr().String())
+		if err != nil {
+			return err
+		}
+		return n.Order("CLUSTER", "MEET", ip, port, other.Info["shard_bus_port"])
+	})
 }

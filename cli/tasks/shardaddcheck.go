@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"valkey/cli/remote"
 	"valkey/cli/sentinels"
 )
 
@@ -13,18 +14,18 @@ import (
 // run leaves behind.
 func (t *addition) checkServers(p *plan) error {
 	for i, n := range t.listed {
-		if err := n.refresh(); err != nil {
+		if err := n.Refresh(); err != nil {
 			return err
 		}
-		isSame := func(other *node) bool { return other.info["run_id"] == n.info["run_id"] }
+		isSame := func(other *remote.Node) bool { return other.Info["run_id"] == n.Info["run_id"] }
 		switch twin := slices.IndexFunc(t.listed[:i], isSame); {
-		case n.info["role"] == "":
-			return fmt.Errorf("%s is not a data server", n.target.Address())
-		case n.info["loading"] == "1":
+		case n.Info["role"] == "":
+			return fmt.Errorf("%s is not a data server", n.Target.Address())
+		case n.Info["loading"] == "1":
 			return fmt.Errorf("%s is loading data", n)
 		case twin >= 0:
-			return fmt.Errorf("%s and %s are the same server", t.listed[twin].target.Address(), n.target.Address())
-		case n.info["config_file"] == "":
+			return fmt.Errorf("%s and %s are the same server", t.listed[twin].Target.Address(), n.Target.Address())
+		case n.Info["config_file"] == "":
 			p.note("%s has no configuration file, and forgets its role when it restarts", n)
 		}
 	}
@@ -37,10 +38,10 @@ func (t *addition) checkServers(p *plan) error {
 	if err := t.choosePrimary(); err != nil {
 		return err
 	}
-	if err := each(t.listed, t.checkUnused); err != nil {
+	if err := remote.Each(t.listed, t.checkUnused); err != nil {
 		return err
 	}
-	switch needed := int(t.primary.info.Int("min_sync_replicas")) + 1; {
+	switch needed := int(t.primary.Info.Int("min_sync_replicas")) + 1; {
 	case len(t.listed) < needed:
 		return fmt.Errorf("with min-sync-replicas %d, a shard needs %d servers to take writes, and %d to lose one",
 			needed-1, needed, needed+1)
@@ -80,16 +81,16 @@ func (t *addition) checkUnwatched() error {
 // not list. A repeated run can then proceed without the shard's dead former servers.
 func (t *addition) leaveOutReplaced() {
 	for _, n := range t.watched.replicas {
-		if !slices.Contains(t.listed, n) && n.isSilent() {
+		if !slices.Contains(t.listed, n) && n.IsSilent() {
 			t.leaveOut(n, silent)
 		}
 	}
 }
 
 // listedAs returns the listed server for a sentinel's row, or nil.
-func (t *addition) listedAs(row sentinels.Row) *node {
+func (t *addition) listedAs(row sentinels.Row) *remote.Node {
 	for _, n := range t.listed {
-		if n == t.servers[row.Addr()] || n.info["run_id"] == row["runid"] {
+		if n == t.servers[row.Addr()] || n.Info["run_id"] == row["runid"] {
 			return n
 		}
 	}
@@ -107,7 +108,8 @@ func (t *addition) choosePrimary() error {
 	}
 	t.primary = t.listed[0]
 	for _, n := range t.listed {
-		if n.info["role"] == "master" && slices.ContainsFunc(t.listed, func(other *node) bool { return other.follows(n) }) {
+		isReplica := func(other *remote.Node) bool { return follows(other, n) }
+		if n.Info["role"] == "master" && slices.ContainsFunc(t.listed, isReplica) {
 			t.primary = n
 			break
 		}
@@ -117,22 +119,22 @@ func (t *addition) choosePrimary() error {
 
 // follows reports whether n is a replica of primary. It also matches by replication id, since n may spell the primary's
 // host differently.
-func (n *node) follows(primary *node) bool {
-	atAddress := n.info["master_host"] == primary.target.Host && n.info["master_port"] == strconv.Itoa(primary.target.Port)
-	return n.info["role"] == "slave" && (atAddress || n.info["master_replid"] == primary.info["master_replid"])
+func follows(n, primary *remote.Node) bool {
+	atAddress := n.Info["master_host"] == primary.Target.Host && n.Info["master_port"] == strconv.Itoa(primary.Target.Port)
+	return n.Info["role"] == "slave" && (atAddress || n.Info["master_replid"] == primary.Info["master_replid"])
 }
 
-func (t *addition) replicas() []*node {
-	return slices.DeleteFunc(slices.Clone(t.listed), func(n *node) bool { return n == t.primary })
+func (t *addition) replicas() []*remote.Node {
+	return slices.DeleteFunc(slices.Clone(t.listed), func(n *remote.Node) bool { return n == t.primary })
 }
 
 // strays returns the listed servers that do not replicate t.primary yet.
-func (t *addition) strays() []*node {
-	return slices.DeleteFunc(t.replicas(), func(n *node) bool { return n.follows(t.primary) })
+func (t *addition) strays() []*remote.Node {
+	return slices.DeleteFunc(t.replicas(), func(n *remote.Node) bool { return follows(n, t.primary) })
 }
 
-func (t *addition) checkUnused(n *node) error {
-	if t.isShard() && n.info["shard_id"] == t.cluster.named(t.name).id {
+func (t *addition) checkUnused(n *remote.Node) error {
+	if t.isShard() && n.Info["shard_id"] == t.cluster.named(t.name).id {
 		return nil
 	}
 	expected := 0
@@ -140,21 +142,21 @@ func (t *addition) checkUnused(n *node) error {
 		expected = len(t.replicas()) - len(t.strays())
 	}
 	switch {
-	case n.info["shard_state"] != stateFleet:
+	case n.Info["shard_state"] != stateFleet:
 		return fmt.Errorf("%s is or was part of a cluster. If it has been removed, stop it and empty its data folder", n)
 	case len(databasesWithKeys(n)) > 0 && t.watched != nil && t.cluster == nil:
 		return fmt.Errorf("%s has keys: shard adopt %s keeps them", n, t.name)
 	case len(databasesWithKeys(n)) > 0:
 		return fmt.Errorf("%s has keys, and a new shard must be empty", n)
-	case n.info["role"] == "slave" && !n.follows(t.primary):
-		return fmt.Errorf("%s is a replica of %s:%s", n, n.info["master_host"], n.info["master_port"])
-	case len(followers(n)) > expected:
+	case n.Info["role"] == "slave" && !follows(n, t.primary):
+		return fmt.Errorf("%s is a replica of %s:%s", n, n.Info["master_host"], n.Info["master_port"])
+	case len(n.Followers()) > expected:
 		return fmt.Errorf("%s has replicas that are not listed, or do not belong to it", n)
 	}
-	if err := n.checkCanLogIn(); err != nil || t.watched != nil {
+	if err := checkCanLogIn(n); err != nil || t.watched != nil {
 		return err
 	}
-	clients, err := n.otherClients()
+	clients, err := n.OtherClients()
 	for _, c := range clients {
 		if strings.HasPrefix(c["name"], "sentinel-") {
 			return fmt.Errorf("%s is watched by another sentinel, which connects from %s", n, c["addr"])
@@ -165,9 +167,9 @@ func (t *addition) checkUnused(n *node) error {
 
 // checkCanLogIn refuses a server that requires a password but has no primaryauth, and so could not log in to its
 // primary or to another shard.
-func (n *node) checkCanLogIn() error {
-	password, known, _ := n.directive("primaryauth") // CONFIG may be switched off.
-	if n.loggedIn && n.target.User == "" && known && password == "" {
+func checkCanLogIn(n *remote.Node) error {
+	password, known, _ := n.Directive("primaryauth") // CONFIG may be switched off.
+	if n.LoggedIn && n.Target.User == "" && known && password == "" {
 		return fmt.Errorf("%s has a password and no primaryauth, so it could not log in to the other servers", n)
 	}
 	return nil

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"valkey/cli/client"
+	"valkey/cli/remote"
 	"valkey/cli/sentinels"
 )
 
@@ -24,7 +25,7 @@ func (t *addition) compareWithModel(p *plan) error {
 	if err != nil {
 		return err
 	}
-	differing, missing := map[string][]*node{}, map[*node][]string{}
+	differing, missing := map[string][]*remote.Node{}, map[*remote.Node][]string{}
 	for _, n := range t.listed {
 		found, err := traitsOf(n)
 		if err != nil {
@@ -45,7 +46,7 @@ func (t *addition) compareWithModel(p *plan) error {
 		}
 	}
 	for _, trait := range slices.Sorted(maps.Keys(differing)) {
-		p.doubt("%s and %s differ in %s", t.model.name, addresses(differing[trait]), trait)
+		p.doubt("%s and %s differ in %s", t.model.name, remote.Addresses(differing[trait]), trait)
 	}
 	if wanted.users == nil {
 		p.note("%s does not show its users, so make sure that the new servers have them", model)
@@ -63,15 +64,15 @@ type traits struct {
 	users    []aclEntry
 }
 
-func traitsOf(n *node) (traits, error) {
-	modules, err := n.repeatable("INFO", "modules")
+func traitsOf(n *remote.Node) (traits, error) {
+	modules, err := n.Repeatable("INFO", "modules")
 	if err != nil {
 		return traits{}, err
 	}
 	var found traits
-	found.settings, _ = n.record(append([]string{"CONFIG", "GET"}, sharedDirectives...)...)
+	found.settings, _ = n.Record(append([]string{"CONFIG", "GET"}, sharedDirectives...)...)
 	found.settings["their modules"] = sentinels.Modules(modules)
-	list, _ := n.repeatable("ACL", "LIST")
+	list, _ := n.Repeatable("ACL", "LIST")
 	for _, line := range list.Elems {
 		if len(strings.Fields(line.Str)) >= 2 {
 			found.users = append(found.users, aclEntry{line.Str})
@@ -100,16 +101,16 @@ func (e aclEntry) rules() string {
 
 // copyUsers creates the missing users and roles from their lines of ACL LIST, roles first. A replica with replicate-acl
 // refuses them, and gets them from its primary instead.
-func (t *addition) copyUsers(missing map[*node][]string) error {
-	return each(t.listed, func(n *node) error {
+func (t *addition) copyUsers(missing map[*remote.Node][]string) error {
+	return remote.Each(t.listed, func(n *remote.Node) error {
 		for _, line := range slices.Sorted(slices.Values(missing[n])) {
 			words := strings.Fields(line)
-			err := n.order(append([]string{"ACL", "SET" + strings.ToUpper(words[0])}, words[1:]...)...)
-			if err != nil && !client.Code("READONLY").In(refusal(err)) {
+			err := n.Order(append([]string{"ACL", "SET" + strings.ToUpper(words[0])}, words[1:]...)...)
+			if err != nil && !client.Code("READONLY").In(remote.Refusal(err)) {
 				return err
 			}
 		}
-		if len(missing[n]) == 0 || n.info["config_file"] == "" {
+		if len(missing[n]) == 0 || n.Info["config_file"] == "" {
 			return nil
 		}
 		return saveUsers(n)
@@ -122,11 +123,11 @@ func (t *addition) copyFunctions(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		libraries, err := model.primary.repeatable("FUNCTION", "LIST")
+		libraries, err := model.primary.Repeatable("FUNCTION", "LIST")
 		if err != nil || len(libraries.Elems) == 0 {
 			return err
 		}
-		dump, err := model.primary.repeatable("FUNCTION", "DUMP")
+		dump, err := model.primary.Repeatable("FUNCTION", "DUMP")
 		if err != nil {
 			return err
 		}
@@ -134,6 +135,6 @@ func (t *addition) copyFunctions(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		return f.primary.order("FUNCTION", "RESTORE", dump.Str, "REPLACE")
+		return f.primary.Order("FUNCTION", "RESTORE", dump.Str, "REPLACE")
 	})
 }

@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 
+	"valkey/cli/remote"
+	"valkey/cli/retry"
 	"valkey/cli/sentinels"
 )
 
@@ -23,10 +25,10 @@ var copiedOptions = []string{
 type watch struct {
 	*addition
 	// missing lists the sentinels that do not watch the shard yet.
-	missing []*node
+	missing []*remote.Node
 	// outsider lists the sentinels that have never had a reply from the shard, and so may lack its login. It includes
 	// those in w.missing.
-	outsider []*node
+	outsider []*remote.Node
 	// login holds the SENTINEL SET arguments for auth-user and auth-pass, where needed.
 	login []string
 }
@@ -60,18 +62,18 @@ func (t *addition) newWatch(p *plan) (*watch, error) {
 	} else if like.record["notification-script"]+like.record["client-reconfig-script"] != "" {
 		p.note("the sentinels' scripts for %s are not copied: add them to each sentinel's file", like.name)
 	}
-	if err := each(w.missing, w.checkHost); err != nil {
+	if err := remote.Each(w.missing, w.checkHost); err != nil {
 		return nil, err
 	}
 	return w, w.findLogin()
 }
 
-func (w *watch) checkHost(s *node) error {
-	host := w.primary.target.Host
+func (w *watch) checkHost(s *remote.Node) error {
+	host := w.primary.Target.Host
 	if _, err := netip.ParseAddr(host); err == nil {
 		return nil
 	}
-	config, err := s.record("SENTINEL", "CONFIG", "GET", "resolve-hostnames")
+	config, err := s.Record("SENTINEL", "CONFIG", "GET", "resolve-hostnames")
 	if err == nil && config["resolve-hostnames"] == "no" {
 		return fmt.Errorf("%s takes no host name such as %s: give IP addresses, or run SENTINEL CONFIG SET "+
 			"resolve-hostnames yes on each sentinel", s, host)
@@ -87,10 +89,10 @@ func (w *watch) findLogin() error {
 	if err != nil {
 		return err
 	}
-	own := cmp.Or(w.primary.target.User, "default")
+	own := cmp.Or(w.primary.Target.User, "default")
 	user := cmp.Or(w.authUser, w.userAtModel(), own)
-	if password == "" && user == own && w.primary.loggedIn {
-		password = w.primary.target.Password
+	if password == "" && user == own && w.primary.LoggedIn {
+		password = w.primary.Target.Password
 	}
 	if user != "default" {
 		w.login = append(w.login, "auth-user", user)
@@ -99,21 +101,21 @@ func (w *watch) findLogin() error {
 		w.login = append(w.login, "auth-pass", password)
 		w.checked("the sentinels can log in as the user %s", user)
 	}
-	return each(w.listed, func(n *node) error { return tryLogin(n, user, password) })
+	return remote.Each(w.listed, func(n *remote.Node) error { return tryLogin(n, user, password) })
 }
 
 // tryLogin checks that user can log in to n with password. The user must exist already: with replicate-acl, creating
 // one is a write, which cannot succeed until the sentinels watch the shard.
-func tryLogin(n *node, user, password string) error {
-	trial := n.another()
-	defer trial.close()
-	trial.target.User, trial.target.Password = "", password
-	trial.target.Auth = password != ""
+func tryLogin(n *remote.Node, user, password string) error {
+	trial := n.Another()
+	defer trial.Close()
+	trial.Target.User, trial.Target.Password = "", password
+	trial.Target.Auth = password != ""
 	if user != "default" {
-		trial.target.User = user
+		trial.Target.User = user
 	}
-	err := trial.order("PING")
-	if isFinal(err) {
+	err := trial.Order("PING")
+	if retry.IsFinal(err) {
 		return fmt.Errorf("the sentinels could not log in to %s as the user %s: put that user into the server's file, "+
 			"and give its password in VALKEYCLI_AUTH_PASS or with --auth-pass-file", n, user)
 	}
@@ -126,7 +128,7 @@ func (w *watch) userAtModel() string {
 	if w.model == nil {
 		return ""
 	}
-	clients, _ := w.model.speaker.otherClients() // An error can be ignored: the resulting login is tested anyway.
+	clients, _ := w.model.speaker.OtherClients() // An error can be ignored: the resulting login is tested anyway.
 	for _, c := range clients {
 		if strings.HasPrefix(c["name"], "sentinel-") {
 			return c["user"]
@@ -136,7 +138,7 @@ func (w *watch) userAtModel() string {
 }
 
 func (w *watch) begin(ctx context.Context) error {
-	if err := w.settle(ctx, func() error { return each(w.presentSentinels(), w.monitor) }); err != nil {
+	if err := w.settle(ctx, func() error { return remote.Each(w.presentSentinels(), w.monitor) }); err != nil {
 		return err
 	}
 	return w.settle(ctx, func() error {
@@ -153,12 +155,12 @@ func (w *watch) begin(ctx context.Context) error {
 
 // monitor makes sentinel s watch the shard, and sets its options. If the shard is already complete and s has reached it
 // before, s keeps its settings.
-func (w *watch) monitor(s *node) error {
+func (w *watch) monitor(s *remote.Node) error {
 	options := w.optionsFor(s)
 	if _, err := local(s, "MASTER", w.name); notWatched(err) {
-		host, port := w.primary.target.Host, strconv.Itoa(w.primary.target.Port)
+		host, port := w.primary.Target.Host, strconv.Itoa(w.primary.Target.Port)
 		quorum := strconv.Itoa(len(w.sentinels)/2 + 1)
-		if _, err := s.do("SENTINEL", "MONITOR", w.name, host, port, quorum); err != nil {
+		if _, err := s.Do("SENTINEL", "MONITOR", w.name, host, port, quorum); err != nil {
 			return err
 		}
 	} else if err != nil {
@@ -172,12 +174,12 @@ func (w *watch) monitor(s *node) error {
 	if len(options) == 0 {
 		return nil
 	}
-	return s.order(append([]string{"SENTINEL", "SET", w.name}, options...)...)
+	return s.Order(append([]string{"SENTINEL", "SET", w.name}, options...)...)
 }
 
 // optionsFor returns the SENTINEL SET arguments that give the new shard the settings that sentinel s has for w.model,
 // the existing shard that serves as a template. The settings can differ between sentinels.
-func (w *watch) optionsFor(s *node) (options []string) {
+func (w *watch) optionsFor(s *remote.Node) (options []string) {
 	if w.model == nil {
 		return nil
 	}

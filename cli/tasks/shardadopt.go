@@ -5,6 +5,10 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"valkey/cli/clusternodes"
+	"valkey/cli/remote"
+	"valkey/cli/retry"
 )
 
 func (r *runner) planShardAdopt(ctx context.Context, args []string) (*plan, error) {
@@ -77,12 +81,12 @@ func (r *runner) found(ctx context.Context, name string, words ...string) error 
 		if err != nil {
 			return err
 		}
-		if err := f.checkPrimary(); err != nil || f.primary.info["shard_id"] != "" {
+		if err := f.checkPrimary(); err != nil || f.primary.Info["shard_id"] != "" {
 			return err
 		}
-		_, err = f.primary.do(append([]string{"SLOTMAP"}, words...)...)
-		if strings.HasPrefix(refusal(err), "ERR") {
-			return finalError{err}
+		_, err = f.primary.Do(append([]string{"SLOTMAP"}, words...)...)
+		if strings.HasPrefix(remote.Refusal(err), "ERR") {
+			return retry.Final(err)
 		}
 		return err
 	})
@@ -102,7 +106,7 @@ func (r *runner) checkFounded(name string) error {
 	if err != nil {
 		return err
 	}
-	return each(servers, func(n *node) error {
+	return remote.Each(servers, func(n *remote.Node) error {
 		strangers, err := strangersTo(n, servers, ids)
 		if len(strangers) > 0 {
 			return errStrangers(n, strangers)
@@ -112,27 +116,27 @@ func (r *runner) checkFounded(name string) error {
 }
 
 // busIDs returns the cluster node id of each server.
-func busIDs(servers []*node) (map[*node]string, error) {
-	ids := map[*node]string{}
-	return ids, each(servers, func(n *node) error {
-		v, err := n.repeatable("CLUSTER", "MYID")
+func busIDs(servers []*remote.Node) (map[*remote.Node]string, error) {
+	ids := map[*remote.Node]string{}
+	return ids, remote.Each(servers, func(n *remote.Node) error {
+		v, err := n.Repeatable("CLUSTER", "MYID")
 		ids[n] = v.Str
 		return err
 	})
 }
 
 // strangersTo returns those of servers that are missing from n's CLUSTER NODES.
-func strangersTo(n *node, servers []*node, ids map[*node]string) ([]*node, error) {
+func strangersTo(n *remote.Node, servers []*remote.Node, ids map[*remote.Node]string) ([]*remote.Node, error) {
 	members, err := membersOf(n)
 	if err != nil {
 		return nil, err
 	}
-	return slices.DeleteFunc(slices.Clone(servers), func(other *node) bool {
-		return slices.ContainsFunc(members, func(m member) bool { return m.id == ids[other] })
+	return slices.DeleteFunc(slices.Clone(servers), func(other *remote.Node) bool {
+		return slices.ContainsFunc(members, func(m clusternodes.Node) bool { return m.ID == ids[other] })
 	}), nil
 }
 
-func errStrangers(n *node, strangers []*node) error {
+func errStrangers(n *remote.Node, strangers []*remote.Node) error {
 	return fmt.Errorf("%s has not met %s on the cluster bus; open the bus ports between all servers, by default 10000 "+
-		"above their ports, or set cluster-announce-ip", n, addresses(strangers))
+		"above their ports, or set cluster-announce-ip", n, remote.Addresses(strangers))
 }

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"valkey/cli/client"
+	"valkey/cli/remote"
+	"valkey/cli/retry"
 	"valkey/cli/sentinels"
 	"valkey/internal/slot"
 )
@@ -39,7 +41,7 @@ func (r *runner) clusterByID(id string) (*strictCluster, error) {
 	case len(unread) > 0:
 		return nil, unread[0]
 	}
-	return nil, final("the sentinels no longer watch the cluster %s", id)
+	return nil, retry.Finalf("the sentinels no longer watch the cluster %s", id)
 }
 
 // servingShard reads the shard name, and fails unless its primary is serving.
@@ -60,10 +62,10 @@ func (s *strictShard) checkServes() error {
 	switch p := s.primary; {
 	case s.speaker != p:
 		return fmt.Errorf("%s, the primary of %s, does not answer", p, s.name)
-	case p.info["role"] != "master":
+	case p.Info["role"] != "master":
 		return fmt.Errorf("%s is no longer the primary of %s", p, s.name)
-	case p.info.Int("sync_lease_ms") == 0:
-		return fmt.Errorf("%s, the primary of %s, has no lease of strict mode: %s", p, s.name, p.info["sync_obstacle"])
+	case p.Info.Int("sync_lease_ms") == 0:
+		return fmt.Errorf("%s, the primary of %s, has no lease of strict mode: %s", p, s.name, p.Info["sync_obstacle"])
 	}
 	return nil
 }
@@ -71,9 +73,9 @@ func (s *strictShard) checkServes() error {
 // checkAtRest fails if the shard's slot map may still change by itself: a slot move is under way or undecided, or the
 // map is not yet on the disk of every in-sync server.
 func (s *strictShard) checkAtRest() error {
-	switch info := s.speaker.info; {
+	switch info := s.speaker.Info; {
 	case info.Int("shard_exporting_slots")+info.Int("shard_importing_slots") > 0:
-		return busyError{fmt.Errorf("%s is moving slots", s.name)}
+		return retry.Busy(fmt.Errorf("%s is moving slots", s.name))
 	case info.Int("shard_prepared_slots") > 0 || !s.slotMap.slots(slotPrepared).Empty():
 		return fmt.Errorf("%s has yet to learn from their source whether it owns %s; if that shard is gone for good, "+
 			"SLOTMAP CLAIM keeps their keys", s.name, describeSlots(s.slotMap.slots(slotPrepared)))
@@ -100,9 +102,9 @@ const noticePatience = 3 * time.Second
 // task shows its result. The work is done by then, so a timeout is not an error.
 func (r *runner) awaitNoticed(ctx context.Context, shards ...*strictShard) {
 	_ = r.awaitWithin(ctx, noticePatience, func() error {
-		return each(r.presentSentinels(), func(sentinel *node) error {
+		return remote.Each(r.presentSentinels(), func(sentinel *remote.Node) error {
 			for _, s := range shards {
-				if sentinel.suspect {
+				if sentinel.Suspect {
 					return nil
 				}
 				v, err := local(sentinel, "MASTER", s.name)
@@ -126,12 +128,12 @@ func (c *strictCluster) ownedSlots() *slot.Set {
 }
 
 // answering returns the servers of shards that answer now. It leaves the others out for the rest of the task.
-func (r *runner) answering(shards []*strictShard) (servers []*node) {
+func (r *runner) answering(shards []*strictShard) (servers []*remote.Node) {
 	for _, s := range shards {
 		for _, n := range s.servers() {
 			switch {
 			case slices.Contains(r.absent, n):
-			case n.isSilent():
+			case n.IsSilent():
 				r.leaveOut(n, silent)
 			default:
 				servers = append(servers, n)
@@ -147,8 +149,8 @@ func (r *runner) answering(shards []*strictShard) (servers []*node) {
 func (r *runner) leaveOutSilentSentinels(p *plan, like *fleet, remedy string) error {
 	r.majoritySuffices = true
 	for _, s := range r.sentinels {
-		switch err := s.order("PING"); {
-		case isFinal(err):
+		switch err := s.Order("PING"); {
+		case retry.IsFinal(err):
 			return err
 		case err != nil:
 			r.leaveOut(s, silent)
@@ -173,7 +175,7 @@ func (r *runner) leaveOutSilentSentinels(p *plan, like *fleet, remedy string) er
 // non-cluster clients. when is a phrase for the message that says when those clients start to get MOVED, such as "From
 // the first move on".
 func (r *runner) doubtAdopted(p *plan, s *strictShard, when string) {
-	if s.speaker.info["shard_state"] != stateAdopted {
+	if s.speaker.Info["shard_state"] != stateAdopted {
 		return
 	}
 	p.note("%s still serves Sentinel clients, the front port and plain clients. %s, they get MOVED for the keys of "+
@@ -190,10 +192,10 @@ func (r *runner) sentinelClients() string {
 	const clientsShown = 10
 	var found []string
 	for _, s := range r.presentSentinels() {
-		if s.suspect {
+		if s.Suspect {
 			continue
 		}
-		clients, _ := s.otherClients() // The note is only advice.
+		clients, _ := s.OtherClients() // The note is only advice.
 		for _, c := range clients {
 			if strings.HasPrefix(c["name"], "sentinel-") || c["cmd"] == "sentinel|task" || c["cmd"] == "sentinel|prove" {
 				continue

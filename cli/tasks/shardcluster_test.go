@@ -4,6 +4,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"valkey/cli/remote"
 	"valkey/internal/slot"
 )
 
@@ -12,7 +13,7 @@ func TestTaskEndsOnceTheSentinelsHaveReadTheSlots(t *testing.T) {
 	var asked atomic.Int64
 	r := quietRunner(t)
 	r.timeout = timeoutDefault
-	r.sentinels = []*node{fakeNode(t, "sentinel", func(command string) string {
+	r.sentinels = []*remote.Node{fakeNode(t, "sentinel", func(command string) string {
 		if command != "SENTINEL LOCAL MASTER one" {
 			return "+OK\r\n"
 		}

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"valkey/cli/remote"
+	"valkey/cli/report"
 	"valkey/cli/sentinels"
 )
 
@@ -18,12 +20,12 @@ var misfitTexts = map[string]string{
 	"unavailable":  "a cluster refuses these commands, or the form in which they were sent",
 }
 
-func noteOtherDatabases(p *plan, primary *node) {
+func noteOtherDatabases(p *plan, primary *remote.Node) {
 	databases := databasesWithKeys(primary)
 	var parts []string
 	for _, db := range slices.Sorted(maps.Keys(databases)) {
 		if db != 0 {
-			parts = append(parts, fmt.Sprintf("database %d has %s", db, counted(databases[db], "key")))
+			parts = append(parts, fmt.Sprintf("database %d has %s", db, report.Count(databases[db], "key")))
 		}
 	}
 	if len(parts) > 0 {
@@ -37,7 +39,7 @@ func (r *runner) noteMisfits(p *plan, f *fleet) error {
 	const kind, subject, count = 0, 1, 2 // column indexes
 	sums := map[string]map[string]int64{}
 	for _, n := range f.servers() {
-		v, err := n.repeatable("SLOTMAP", "MISFITS")
+		v, err := n.Repeatable("SLOTMAP", "MISFITS")
 		if err != nil {
 			return err
 		}
@@ -67,7 +69,7 @@ func (r *runner) noteMisfits(p *plan, f *fleet) error {
 }
 
 func describeCounting(f *fleet) string {
-	uptime := time.Duration(f.primary.info.Int("uptime_in_seconds")) * time.Second
+	uptime := time.Duration(f.primary.Info.Int("uptime_in_seconds")) * time.Second
 	return fmt.Sprintf("each server counts commands since its start or CONFIG RESETSTAT, the primary for %s at most",
 		uptime)
 }
@@ -75,7 +77,7 @@ func describeCounting(f *fleet) string {
 func listCounts(counts map[string]int64) string {
 	var parts []string
 	for _, name := range slices.Sorted(maps.Keys(counts)) {
-		parts = append(parts, fmt.Sprintf("%s (%s)", name, counted(counts[name], "time")))
+		parts = append(parts, fmt.Sprintf("%s (%s)", name, report.Count(counts[name], "time")))
 	}
 	return strings.Join(parts, ", ")
 }
@@ -101,9 +103,9 @@ func noteMultiKeyCommands(p *plan, f *fleet) {
 
 // addMultiKeyCalls adds to calls how often n has run each command that can take several keys or another database.
 // Unless withWrites is set, only reads count, since a replica's statistics include its primary's writes.
-func addMultiKeyCalls(calls map[string]int64, n *node, withWrites bool) error {
+func addMultiKeyCalls(calls map[string]int64, n *remote.Node, withWrites bool) error {
 	const flags, firstKey, lastKey = 2, 3, 4 // indexes in an entry of COMMAND INFO
-	stats, err := n.repeatable("INFO", "commandstats")
+	stats, err := n.Repeatable("INFO", "commandstats")
 	if err != nil {
 		return err
 	}
@@ -112,7 +114,7 @@ func addMultiKeyCalls(calls map[string]int64, n *node, withWrites bool) error {
 		if !isCommand || infoValue(value, "calls") == 0 {
 			continue
 		}
-		v, err := n.repeatable("COMMAND", "INFO", name)
+		v, err := n.Repeatable("COMMAND", "INFO", name)
 		if err != nil {
 			return err
 		}

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"valkey/cli/client"
+	"valkey/cli/clusternodes"
+	"valkey/cli/remote"
 	"valkey/internal/slot"
 )
 
@@ -45,7 +47,7 @@ func (r *runner) planShardRemove(ctx context.Context, args []string) (*plan, err
 	r.noteAbsent(p, "when it has returned, run CLUSTER FORGET on it for "+strings.Join(t.nodeIDs, ", "))
 	p.result = func() string {
 		return fmt.Sprintf("%s is removed, and its servers can be stopped: %s. Now %s.", name,
-			addresses(leaver.servers()), t.describeShares())
+			remote.Addresses(leaver.servers()), t.describeShares())
 	}
 	return p, nil
 }
@@ -56,7 +58,7 @@ func (t *removal) staying() []*strictShard {
 
 func (t *removal) checkRemovable() error {
 	c := t.cluster
-	switch unowned := slotsWithout(allSlots(), c.ownedSlots()); {
+	switch unowned := slot.Every().Without(c.ownedSlots()); {
 	case c.named(t.leaving) == nil:
 		return fmt.Errorf("%s is no longer among the shards that answer", t.leaving)
 	case len(c.unread) > 0 && c.checkKnownTo(c.named(t.leaving)) != nil:
@@ -73,20 +75,20 @@ func (t *removal) checkRemovable() error {
 // nodeIDs returns the cluster node ids of the shard's servers, including any that are down, as s.speaker knows them.
 // The primary's comes last.
 func (s *strictShard) nodeIDs() (ids []string, err error) {
-	own, err := s.speaker.repeatable("CLUSTER", "MYID")
+	own, err := s.speaker.Repeatable("CLUSTER", "MYID")
 	if err != nil {
 		return nil, err
 	}
 	members, err := membersOf(s.speaker)
 	head := own.Str
 	for _, m := range members {
-		if m.id == own.Str && m.primary != "-" {
-			head = m.primary
+		if m.ID == own.Str && m.Primary != "" {
+			head = m.Primary
 		}
 	}
 	for _, m := range members {
-		if m.primary == head {
-			ids = append(ids, m.id)
+		if m.Primary == head {
+			ids = append(ids, m.ID)
 		}
 	}
 	return append(ids, head), err
@@ -102,7 +104,7 @@ func (t *removal) awaitEmptied(ctx context.Context) error {
 		return err
 	}
 	if others := (&strictCluster{shards: t.staying()}).ownedSlots(); others.Len() < slot.Count {
-		return fmt.Errorf("%s has got %s meanwhile", t.leaving, describeSlots(slotsWithout(allSlots(), others)))
+		return fmt.Errorf("%s has got %s meanwhile", t.leaving, describeSlots(slot.Every().Without(others)))
 	}
 	t.awaitNoticed(ctx, t.staying()...)
 	return nil
@@ -111,8 +113,8 @@ func (t *removal) awaitEmptied(ctx context.Context) error {
 // forget sends CLUSTER FORGET for the leaving shard to all other nodes. It first waits until every node knows where the
 // slots went: FORGET spreads over the bus, and would leave an uninformed node with no owner for them.
 func (t *removal) forget(ctx context.Context) error {
-	for _, visit := range []func(*node) error{t.checkInformed, t.forgetAt} {
-		if err := t.settle(ctx, func() error { return each(t.answering(t.staying()), visit) }); err != nil {
+	for _, visit := range []func(*remote.Node) error{t.checkInformed, t.forgetAt} {
+		if err := t.settle(ctx, func() error { return remote.Each(t.answering(t.staying()), visit) }); err != nil {
 			return err
 		}
 	}
@@ -120,25 +122,25 @@ func (t *removal) forget(ctx context.Context) error {
 }
 
 // leaversAt returns the leaving shard's entries in n's CLUSTER NODES.
-func (t *removal) leaversAt(n *node) ([]member, error) {
+func (t *removal) leaversAt(n *remote.Node) ([]clusternodes.Node, error) {
 	members, err := membersOf(n)
-	return slices.DeleteFunc(members, func(m member) bool {
-		return !slices.Contains(t.nodeIDs, m.id) && !slices.Contains(t.nodeIDs, m.primary)
+	return slices.DeleteFunc(members, func(m clusternodes.Node) bool {
+		return !slices.Contains(t.nodeIDs, m.ID) && !slices.Contains(t.nodeIDs, m.Primary)
 	}), err
 }
 
-func (t *removal) checkInformed(n *node) error {
+func (t *removal) checkInformed(n *remote.Node) error {
 	leavers, err := t.leaversAt(n)
-	if slices.ContainsFunc(leavers, func(m member) bool { return !m.slots.Empty() }) {
+	if slices.ContainsFunc(leavers, func(m clusternodes.Node) bool { return !m.Slots.Empty() }) {
 		return fmt.Errorf("%s has yet to hear that %s has no slots", n, t.leaving)
 	}
 	return err
 }
 
-func (t *removal) forgetAt(n *node) error {
+func (t *removal) forgetAt(n *remote.Node) error {
 	leavers, err := t.leaversAt(n)
 	for _, m := range leavers {
-		if err := n.order("CLUSTER", "FORGET", m.id); err != nil && !client.UnknownNode.In(refusal(err)) {
+		if err := n.Order("CLUSTER", "FORGET", m.ID); err != nil && !client.UnknownNode.In(remote.Refusal(err)) {
 			return err
 		}
 	}
@@ -147,8 +149,8 @@ func (t *removal) forgetAt(n *node) error {
 
 func (t *removal) unwatch(ctx context.Context) error {
 	return t.settle(ctx, func() error {
-		return each(t.presentSentinels(), func(s *node) error {
-			if err := s.order("SENTINEL", "REMOVE", t.leaving); !notWatched(err) {
+		return remote.Each(t.presentSentinels(), func(s *remote.Node) error {
+			if err := s.Order("SENTINEL", "REMOVE", t.leaving); !notWatched(err) {
 				return err
 			}
 			return nil

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"valkey/cli/remote"
+	"valkey/cli/retry"
 	"valkey/cli/sentinels"
 	"valkey/frontend/resp"
 	"valkey/internal/slot"
@@ -69,7 +71,7 @@ type strictShard struct {
 	*fleet
 	// speaker is the server from which slotMap was read, and its info dates from the same time. It is the primary, unless
 	// the primary does not answer.
-	speaker     *node
+	speaker     *remote.Node
 	id, cluster string
 	slotMap     slotMap
 }
@@ -118,7 +120,7 @@ func (c *strictCluster) checkWhole() error {
 
 // checkKnownTo fails if s knows of more shards on the cluster bus than the task has found.
 func (c *strictCluster) checkKnownTo(s *strictShard) error {
-	known := int(s.speaker.info.Int("shard_known_shards"))
+	known := int(s.speaker.Info.Int("shard_known_shards"))
 	if known <= len(c.shards) {
 		return nil
 	}
@@ -149,20 +151,20 @@ func (r *runner) readShard(name string) (*strictShard, error) {
 	return nil, fmt.Errorf("%s: %w", name, first)
 }
 
-func (f *fleet) shardAt(n *node) (*strictShard, error) {
-	switch err := n.refresh(); {
+func (f *fleet) shardAt(n *remote.Node) (*strictShard, error) {
+	switch err := n.Refresh(); {
 	case err != nil:
 		return nil, err
-	case n.info["shard_state"] != "" && n.info["loading"] == "1":
-		return nil, busyError{fmt.Errorf("%s is loading its data", n)}
-	case n.info["shard_id"] == "":
+	case n.Info["shard_state"] != "" && n.Info["loading"] == "1":
+		return nil, retry.Busy(fmt.Errorf("%s is loading its data", n))
+	case n.Info["shard_id"] == "":
 		return nil, nil
 	}
-	v, err := n.repeatable("SLOTMAP", "GET")
+	v, err := n.Repeatable("SLOTMAP", "GET")
 	if err != nil {
 		return nil, err
 	}
-	s := &strictShard{fleet: f, speaker: n, id: n.info["shard_id"], cluster: n.info["shard_cluster"]}
+	s := &strictShard{fleet: f, speaker: n, id: n.Info["shard_id"], cluster: n.Info["shard_cluster"]}
 	s.slotMap, err = parseSlotMap(v)
 	return s, err
 }
@@ -172,7 +174,7 @@ func (f *fleet) shardAt(n *node) (*strictShard, error) {
 func (r *runner) watchedIfAny() (names []string, err error) {
 	answered := false
 	for _, s := range r.presentSentinels() {
-		if answered && s.suspect {
+		if answered && s.Suspect {
 			break
 		}
 		v, failure := local(s, "MASTERS")
@@ -245,5 +247,6 @@ func errSeveralClusters(clusters []*strictCluster) error {
 	for i, c := range clusters {
 		choices[i] = c.shards[0].name
 	}
-	return final("there are %d strict clusters: choose with --primary-name %s", len(clusters), strings.Join(choices, "|"))
+	return retry.Finalf("there are %d strict clusters: choose with --primary-name %s", len(clusters),
+		strings.Join(choices, "|"))
 }

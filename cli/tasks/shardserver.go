@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"valkey/cli/remote"
 )
 
 // requirement is something that every server of a shard needs.
@@ -14,28 +16,28 @@ type requirement struct {
 	lack string
 	// remedy says how to meet the requirement in a running fleet.
 	remedy string
-	isMet  func(*node) bool
+	isMet  func(*remote.Node) bool
 }
 
 // requirements is in the order in which a running fleet has to meet them, because a replica with cluster-enabled does
 // not start without min-sync-replicas.
 var requirements = []requirement{
-	{"a release that has strict clusters", "upgrade with rolling", func(n *node) bool {
-		knows, err := n.knows("slotmap")
+	{"a release that has strict clusters", "upgrade with rolling", func(n *remote.Node) bool {
+		knows, err := n.Knows("slotmap")
 		return knows || err != nil // If the login may not ask, rely on the other checks.
 	}},
-	{"appendonly yes", "run configure appendonly yes", func(n *node) bool { return n.info["aof_enabled"] == "1" }},
-	{"min-sync-replicas 1", "run configure min-sync-replicas 1", func(n *node) bool {
-		return n.info.Int("min_sync_replicas") > 0
+	{"appendonly yes", "run configure appendonly yes", func(n *remote.Node) bool { return n.Info["aof_enabled"] == "1" }},
+	{"min-sync-replicas 1", "run configure min-sync-replicas 1", func(n *remote.Node) bool {
+		return n.Info.Int("min_sync_replicas") > 0
 	}},
 	{"cluster-enabled yes", `run rolling --exec 'ssh {host} "echo cluster-enabled yes >>/etc/valkey/valkey.conf && ` +
-		`systemctl restart valkey-server"'`, func(n *node) bool {
-		return n.info["shard_state"] != "" || n.info["cluster_enabled"] == "1"
+		`systemctl restart valkey-server"'`, func(n *remote.Node) bool {
+		return n.Info["shard_state"] != "" || n.Info["cluster_enabled"] == "1"
 	}},
 }
 
 // lacking returns the servers that do not meet the requirement.
-func (q requirement) lacking(servers []*node) []*node {
+func (q requirement) lacking(servers []*remote.Node) []*remote.Node {
 	return slices.DeleteFunc(slices.Clone(servers), q.isMet)
 }
 
@@ -44,7 +46,7 @@ func checkConvertible(f *fleet) error {
 	var lines strings.Builder
 	for _, q := range requirements {
 		if lacking := q.lacking(f.servers()); len(lacking) > 0 {
-			fmt.Fprintf(&lines, "\n  %s is missing on %s: %s", q.lack, addresses(lacking), q.remedy)
+			fmt.Fprintf(&lines, "\n  %s is missing on %s: %s", q.lack, remote.Addresses(lacking), q.remedy)
 		}
 	}
 	if lines.Len() > 0 {
@@ -54,18 +56,18 @@ func checkConvertible(f *fleet) error {
 }
 
 // checkStartedAsShard fails with a list of all requirements for a shard that the new servers do not meet.
-func checkStartedAsShard(servers []*node) error {
+func checkStartedAsShard(servers []*remote.Node) error {
 	var lines strings.Builder
 	for _, q := range requirements {
 		if lacking := q.lacking(servers); len(lacking) > 0 {
-			fmt.Fprintf(&lines, "\n  %s is missing on %s", q.lack, addresses(lacking))
+			fmt.Fprintf(&lines, "\n  %s is missing on %s", q.lack, remote.Addresses(lacking))
 		}
 	}
 	if lines.Len() > 0 {
 		return errors.New("change the servers' files, and start them again:" + lines.String())
 	}
-	return each(servers, func(n *node) error {
-		if n.info["shard_state"] == "" {
+	return remote.Each(servers, func(n *remote.Node) error {
+		if n.Info["shard_state"] == "" {
 			return fmt.Errorf("%s has started without min-sync-replicas, as a node of an ordinary cluster", n)
 		}
 		return nil
@@ -74,11 +76,11 @@ func checkStartedAsShard(servers []*node) error {
 
 // checkBusPorts tries to connect to each server's cluster bus port. A failure only makes the task ask the operator for
 // confirmation, as a firewall may open those ports to the servers alone.
-func (r *runner) checkBusPorts(p *plan, servers []*node) {
+func (r *runner) checkBusPorts(p *plan, servers []*remote.Node) {
 	var closed []string
 	for _, n := range servers {
-		address := net.JoinHostPort(n.target.Host, n.info["shard_bus_port"])
-		conn, err := net.DialTimeout("tcp", address, suspectMax)
+		address := net.JoinHostPort(n.Target.Host, n.Info["shard_bus_port"])
+		conn, err := net.DialTimeout("tcp", address, remote.SuspectMax)
 		if err != nil {
 			closed = append(closed, address)
 			continue
@@ -94,9 +96,9 @@ func (r *runner) checkBusPorts(p *plan, servers []*node) {
 }
 
 // databasesWithKeys returns the number of keys by database, from a server's info.
-func databasesWithKeys(n *node) map[int]int64 {
+func databasesWithKeys(n *remote.Node) map[int]int64 {
 	found := map[int]int64{}
-	for field, value := range n.info {
+	for field, value := range n.Info {
 		number, isDatabase := strings.CutPrefix(field, "db")
 		if db, err := strconv.Atoi(number); isDatabase && err == nil && infoValue(value, "keys") > 0 {
 			found[db] = infoValue(value, "keys")

@@ -4,21 +4,11 @@ import (
 	"fmt"
 	"strconv"
 
+	"valkey/cli/report"
 	"valkey/internal/slot"
 )
 
-func allSlots() *slot.Set { return slot.SetOf(slot.Range{Last: slot.Count - 1}) }
-
-// slotsWithout returns the slots of a that b lacks.
-func slotsWithout(a, b *slot.Set) *slot.Set {
-	rest := *a
-	for i := range rest {
-		rest[i] &^= b[i]
-	}
-	return &rest
-}
-
-func commonSlots(a, b *slot.Set) *slot.Set { return slotsWithout(a, slotsWithout(a, b)) }
+func commonSlots(a, b *slot.Set) *slot.Set { return a.Without(a.Without(b)) }
 
 // slotBounds returns the first and last slot of each range, as command arguments.
 func slotBounds(slots *slot.Set) (words []string) {
@@ -35,5 +25,5 @@ func describeSlots(slots *slot.Set) string {
 	if len(ranges) > rangesShown {
 		ranges, more = ranges[:rangesShown], " ..."
 	}
-	return fmt.Sprintf("%s (%s%s)", counted(slots.Len(), "slot"), slot.RangesText(ranges), more)
+	return fmt.Sprintf("%s (%s%s)", report.Count(slots.Len(), "slot"), slot.RangesText(ranges), more)
 }

@@ -8,12 +8,14 @@ import (
 	"strings"
 	"time"
 
+	"valkey/cli/remote"
+	"valkey/cli/retry"
 	"valkey/cli/sentinels"
 )
 
 // source is the server that a backup is taken from.
 type source struct {
-	*node
+	*remote.Node
 	// since is the primary's replication position when this source server was chosen. The dump must reach that position.
 	// It is zero if the primary was unavailable.
 	since streamPosition
@@ -39,19 +41,19 @@ func (p *pick) chooseSource() error {
 		return err
 	}
 	patient := time.Since(p.began) < briefTrouble
-	next, err := f.currentSource(p.source.node, patient)
-	if _, isFinal := errors.AsType[finalError](err); err != nil && !isFinal && !patient {
+	next, err := f.currentSource(p.source.Node, patient)
+	if err != nil && !retry.IsFinal(err) && !patient {
 		next, err = f.survivor(err)
 	}
 	if err != nil {
 		return err
 	}
 	// Without a majority, the primary is certain only if every replica follows it, so that none can have been promoted.
-	if !f.confirmed && (next.caveat != "" || each(f.replicas, f.checkReplica) != nil) {
+	if !f.confirmed && (next.caveat != "" || remote.Each(f.replicas, f.checkReplica) != nil) {
 		next.caveat = noMajority + ", so the dump may lack the writes of a newer one"
 		next.mayBeStale = true
 	}
-	planned := p.source.node != nil
+	planned := p.source.Node != nil
 	if next.mayBeStale && (patient || planned && !p.source.mayBeStale && !p.yes) {
 		return errors.New(next.caveat)
 	}
@@ -62,19 +64,19 @@ func (p *pick) chooseSource() error {
 // currentSource returns a server with all of the primary's data: preferred if it is an up-to-date replica, else another
 // such replica, else the primary. While patient is set, it fails rather than pass over lagging replicas for the
 // primary.
-func (f *fleet) currentSource(preferred *node, patient bool) (source, error) {
+func (f *fleet) currentSource(preferred *remote.Node, patient bool) (source, error) {
 	if err := f.checkPrimary(); err != nil {
 		return source{}, err
 	}
 	since := positionOf(f.primary)
 	if slices.Contains(f.replicas, preferred) && f.checkReplica(preferred) == nil {
-		return source{node: preferred, since: since}, nil
+		return source{Node: preferred, since: since}, nil
 	}
 	var first error
 	for _, n := range f.replicas {
 		err := f.checkReplica(n)
 		if err == nil {
-			return source{node: n, since: since}, nil
+			return source{Node: n, since: since}, nil
 		}
 		first = cmp.Or(first, err)
 	}
@@ -84,16 +86,16 @@ func (f *fleet) currentSource(preferred *node, patient bool) (source, error) {
 	if strings.Contains(f.record["flags"], "down") { // The primary may have restarted with less data than a replica.
 		return source{}, fmt.Errorf("no replica is up to date, and %s sees the primary as %s", f.asked, f.record["flags"])
 	}
-	return source{node: f.primary, since: since}, nil
+	return source{Node: f.primary, since: since}, nil
 }
 
 // survivor returns the replica with the highest offset, for use when the primary has failed with trouble. It returns
 // trouble if no replica has data, or if a failover is in progress, so that the caller waits.
 func (f *fleet) survivor(trouble error) (source, error) {
-	var best *node
+	var best *remote.Node
 	for _, n := range f.replicas {
-		hasData := n.refresh() == nil && n.info["role"] != "master" && n.info["loading"] != "1" && keysOf(n) > 0
-		if hasData && (best == nil || n.info.Int("slave_repl_offset") > best.info.Int("slave_repl_offset")) {
+		hasData := n.Refresh() == nil && n.Info["role"] != "master" && n.Info["loading"] != "1" && keysOf(n) > 0
+		if hasData && (best == nil || n.Info.Int("slave_repl_offset") > best.Info.Int("slave_repl_offset")) {
 			best = n
 		}
 	}
@@ -101,27 +103,27 @@ func (f *fleet) survivor(trouble error) (source, error) {
 		return source{}, trouble
 	}
 	return source{
-		node:       best,
+		Node:       best,
 		caveat:     fmt.Sprintf("the dump may lack the primary's latest writes (%v)", trouble),
-		mayBeStale: !sentinels.Unreachable(f.record) && best.info["master_link_status"] != "up",
+		mayBeStale: !sentinels.Unreachable(f.record) && best.Info["master_link_status"] != "up",
 	}, nil
 }
 
 func (s source) String() string {
-	if s.info["role"] == "master" {
-		return "the primary " + s.target.Address() + ", as no replica is up to date"
+	if s.Info["role"] == "master" {
+		return "the primary " + s.Target.Address() + ", as no replica is up to date"
 	}
-	return "the replica " + s.target.Address()
+	return "the replica " + s.Target.Address()
 }
 
 // vouchesFor fails if the dump d lacks data that the server had when it was chosen.
 func (s source) vouchesFor(d *dump) error {
 	switch {
 	case s.since == streamPosition{} && d.Keys() == 0:
-		return fmt.Errorf("%s has lost its data meanwhile", s.node)
+		return fmt.Errorf("%s has lost its data meanwhile", s.Node)
 	case s.since == streamPosition{}:
 		return nil
-	case s.info["role"] == "master" && s.info["repl_backlog_active"] == "0":
+	case s.Info["role"] == "master" && s.Info["repl_backlog_active"] == "0":
 		// The primary had no backlog, so the SYNC itself began a new replication history. Positions cannot be compared.
 		return nil
 	}

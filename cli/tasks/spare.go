@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"valkey/cli/client"
+	"valkey/cli/remote"
 	"valkey/cli/sentinels"
 )
 
@@ -24,7 +25,7 @@ func (f *fleet) checkSpare() error {
 // rehearseLoss makes a sentinel do a dry run of a failover. It then rereads the primary's status, and fails if the
 // fleet could not survive the loss of a server (see lossObstacle).
 func (f *fleet) rehearseLoss() error {
-	if _, err := f.asked.repeatable("SENTINEL", "REHEARSE", f.name); refusal(err) != "" {
+	if _, err := f.asked.Repeatable("SENTINEL", "REHEARSE", f.name); remote.Refusal(err) != "" {
 		return nil // Valkey's sentinels and our older ones cannot rehearse.
 	} else if err != nil {
 		return err
@@ -52,7 +53,7 @@ func (f *fleet) checkMachines() error {
 // isTooSmall reports whether a successor of the primary would lack replicas, however well all servers work.
 func (f *fleet) isTooSmall() bool {
 	why := f.record["failover-obstacle"]
-	needed := max(1, f.primary.info.Int("min_sync_replicas"))
+	needed := max(1, f.primary.Info.Int("min_sync_replicas"))
 	return (client.SyncNoSpare.In(why) || client.FewReplicas.In(why)) && int64(len(f.replicas)) == needed
 }
 
@@ -60,11 +61,11 @@ func (f *fleet) isTooSmall() bool {
 func (f *fleet) checkSetIsWhole() error {
 	fit := 0
 	for _, n := range f.replicas {
-		if n.info.Int("min_sync_replicas") > 0 && n.info.Int("slave_priority") > 0 {
+		if n.Info.Int("min_sync_replicas") > 0 && n.Info.Int("slave_priority") > 0 {
 			fit++
 		}
 	}
-	p := f.primary.info
+	p := f.primary.Info
 	if inSet := strings.Count(p["sync_members"], ","); p.Int("min_sync_replicas") > 0 && inSet < fit {
 		return fmt.Errorf("%d of %d replicas are in strict mode's set", inSet, fit)
 	}

@@ -7,6 +7,8 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+
+	"valkey/cli/remote"
 )
 
 // pickShards adds an entry to b.picks for each shard that has slots, so that the shard is backed up. It fails unless
@@ -16,7 +18,7 @@ func (b *backup) pickShards() error {
 		return err
 	}
 	for _, s := range b.scope.cluster.shards {
-		if s.speaker.info.Int("shard_superseded_slots") > 0 {
+		if s.speaker.Info.Int("shard_superseded_slots") > 0 {
 			b.caveat("%s hides superseded keys, which the backup leaves out: status says how to save them", s.name)
 		}
 		if !s.owned().Empty() {
@@ -44,9 +46,9 @@ func (b *backup) tryShards(ctx context.Context, to io.Writer) error {
 	if b.draft != nil {
 		scratch = filepath.Dir(b.draft.Name())
 	}
-	servers := make([]*node, len(b.picks))
+	servers := make([]*remote.Node, len(b.picks))
 	for i, p := range b.picks {
-		servers[i] = p.source.node
+		servers[i] = p.source.Node
 	}
 	parts, err := b.fetchAll(ctx, servers, scratch)
 	if err != nil {

@@ -5,6 +5,9 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"valkey/cli/remote"
+	"valkey/cli/report"
 )
 
 // checkShardValue refuses the values that no shard can have, or that must differ between the nodes of a cluster.
@@ -32,7 +35,7 @@ func (all changes) addSteps(p *plan) {
 	}
 	servers := len(before)
 	slices.Sort(before)
-	p.note("the %s have %s now", counted(servers, "server"), strings.Join(slices.Compact(before), " or "))
+	p.note("the %s have %s now", report.Count(servers, "server"), strings.Join(slices.Compact(before), " or "))
 	p.add(all.onEach((*change).setOnReplicas), "set it on the replicas of every shard")
 	p.add(all.onEach((*change).setOnPrimary), "set it on one primary after the other")
 	p.add(all.onEach((*change).rewriteAll), "rewrite the files of all servers")
@@ -81,7 +84,7 @@ func (all changes) each(check func(*change) error) error {
 }
 
 func (c *change) setOnReplicas(ctx context.Context) error {
-	return each(c.fleet.replicas, func(n *node) error {
+	return remote.Each(c.fleet.replicas, func(n *remote.Node) error {
 		if err := c.set(ctx, n); err != nil {
 			return err
 		}
@@ -102,8 +105,8 @@ func (c *change) setOnPrimary(ctx context.Context) error {
 }
 
 func (c *change) rewriteAll(ctx context.Context) error {
-	return each(c.order, func(n *node) error {
-		if n.info["config_file"] == "" {
+	return remote.Each(c.order, func(n *remote.Node) error {
+		if n.Info["config_file"] == "" {
 			return nil
 		}
 		return c.rewrite(ctx, n)

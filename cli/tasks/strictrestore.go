@@ -7,6 +7,9 @@ import (
 	"path/filepath"
 	"slices"
 
+	"valkey/cli/remote"
+	"valkey/cli/report"
+	"valkey/cli/retry"
 	"valkey/internal/slot"
 )
 
@@ -37,7 +40,8 @@ func (s *restore) planShards(ctx context.Context, within scope, b *clusterBackup
 	s.loadsInOneStep = len(shards) > 1
 	p := s.plan(subject, func(ctx context.Context) error { return s.saveBy(ctx, save) })
 	s.guard(subject, func() error { return checkWritesOf(s.fleets()) })
-	p.title = fmt.Sprintf("Restore %s from %s (%s, taken at %s)", subject, name, counted(keys, "key"), b.dumps[0].taken())
+	p.title = fmt.Sprintf("Restore %s from %s (%s, taken at %s)", subject, name, report.Count(keys, "key"),
+		b.dumps[0].taken())
 	p.healthy = func() error { return s.keepsShards(shards) }
 	s.doubtMajority(p)
 	return p, nil
@@ -61,13 +65,13 @@ func (s *restore) findShards(ctx context.Context, within scope) (shards []*shard
 }
 
 // checkUnmoved fails if the last INFO of primary shows that slots are moving, or that they differ from s.slots.
-func (s *shard) checkUnmoved(primary *node) error {
-	info := primary.info
+func (s *shard) checkUnmoved(primary *remote.Node) error {
+	info := primary.Info
 	if info.Int("shard_exporting_slots")+info.Int("shard_importing_slots")+info.Int("shard_prepared_slots") > 0 {
-		return final("slots of %s are moving: run the task again when that has ended", s.name)
+		return retry.Finalf("slots of %s are moving: run the task again when that has ended", s.name)
 	}
 	if now, _ := slot.ParseRanges(info["shard_slot_ranges"]); *now != s.slots { // Garbled ranges count as empty.
-		return final("the slots of %s have changed meanwhile", s.name)
+		return retry.Finalf("the slots of %s have changed meanwhile", s.name)
 	}
 	return nil
 }
@@ -100,7 +104,7 @@ func (d *shardDump) isOfShard(slots *slot.Set) bool {
 func (s *restore) prepareUploads(ctx context.Context, b *clusterBackup, shards []*shard) (keys uint64, err error) {
 	shares := make([]*slot.Set, len(shards))
 	for i, to := range shards {
-		if to.primary.info.Int("shard_superseded_slots") > 0 && !s.noSave {
+		if to.primary.Info.Int("shard_superseded_slots") > 0 && !s.noSave {
 			return 0, fmt.Errorf("%s hides superseded keys, which the replaced data would lack: status says how to save "+
 				"and remove them, and --no-save gives them up", to.name)
 		}

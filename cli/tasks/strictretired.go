@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"valkey/cli/client"
+	"valkey/cli/remote"
 	"valkey/cli/sentinels"
 )
 
@@ -28,7 +29,7 @@ func (a *automation) forgetOnBus(ctx context.Context) (forgotten []string, err e
 			continue
 		}
 		for _, s := range c.shards {
-			if err := each(s.servers(), func(n *node) error { return forgetNode(n, row["id"]) }); err != nil {
+			if err := remote.Each(s.servers(), func(n *remote.Node) error { return forgetNode(n, row["id"]) }); err != nil {
 				return nil, err
 			}
 		}
@@ -37,11 +38,11 @@ func (a *automation) forgetOnBus(ctx context.Context) (forgotten []string, err e
 }
 
 // forgetNode sends n a CLUSTER FORGET for id. If n does not answer, gossip will tell it later.
-func forgetNode(n *node, id string) error {
-	if n.suspect {
+func forgetNode(n *remote.Node, id string) error {
+	if n.Suspect {
 		return nil
 	}
-	if err := n.order("CLUSTER", "FORGET", id); refusal(err) != "" && !client.UnknownNode.In(refusal(err)) {
+	if err := n.Order("CLUSTER", "FORGET", id); remote.Refusal(err) != "" && !client.UnknownNode.In(remote.Refusal(err)) {
 		return err
 	}
 	return nil
@@ -58,7 +59,7 @@ func (a *automation) retiredNodes() (retired []sentinels.Row, err error) {
 		return nil, err
 	}
 	staying := append(slices.Clone(a.declared), f.primary)
-	for _, row := range f.primary.info.Replicas() {
+	for _, row := range f.primary.Info.Replicas() {
 		if row.Int("port") != 0 {
 			staying = append(staying, a.server(row))
 		}
@@ -69,8 +70,8 @@ func (a *automation) retiredNodes() (retired []sentinels.Row, err error) {
 		}
 	}
 	var ids []string
-	if err := each(staying, func(n *node) error {
-		id, err := n.repeatable("CLUSTER", "MYID")
+	if err := remote.Each(staying, func(n *remote.Node) error {
+		id, err := n.Repeatable("CLUSTER", "MYID")
 		ids = append(ids, id.Str)
 		return err
 	}); err != nil {
@@ -81,10 +82,10 @@ func (a *automation) retiredNodes() (retired []sentinels.Row, err error) {
 }
 
 // nodesOfShard returns what CLUSTER SHARDS says of each node in a server's own shard.
-func nodesOfShard(n *node) ([]sentinels.Row, error) {
-	v, err := n.repeatable("CLUSTER", "SHARDS")
+func nodesOfShard(n *remote.Node) ([]sentinels.Row, error) {
+	v, err := n.Repeatable("CLUSTER", "SHARDS")
 	for _, entry := range v.Elems {
-		if sentinels.Fields(entry)["id"] != n.info["shard_id"] {
+		if sentinels.Fields(entry)["id"] != n.Info["shard_id"] {
 			continue
 		}
 		for i := 0; i+1 < len(entry.Elems); i += 2 {

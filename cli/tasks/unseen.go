@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"valkey/cli/remote"
 )
 
 // findUnseen adds to t.unseen the watched primaries that refuse the task's login. If every primary in chosen refuses
@@ -16,7 +18,7 @@ func (t *rolling) findUnseen(watched, chosen []string) error {
 		if err != nil {
 			return err
 		}
-		if refused, ok := errors.AsType[loginError](f.primary.order("PING")); ok {
+		if refused, ok := errors.AsType[remote.LoginError](f.primary.Order("PING")); ok {
 			t.unseen = append(t.unseen, name)
 			if slices.Contains(chosen, name) {
 				refusals = append(refusals, refused)
@@ -53,5 +55,5 @@ func (t *rolling) look(name string) (*fleet, error) {
 			return nil, fmt.Errorf("%s has yet to see %s follow its primary", f.asked, row.Addr())
 		}
 	}
-	return f, each(t.sentinels, func(s *node) error { return t.checkSentinel(f, s) })
+	return f, remote.Each(t.sentinels, func(s *remote.Node) error { return t.checkSentinel(f, s) })
 }

@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"valkey/cli/options"
+	"valkey/cli/remote"
+	"valkey/cli/report"
 	"valkey/cli/sentinels"
 	"valkey/configs"
 	"valkey/frontend/resp"
@@ -54,13 +56,14 @@ func (r *runner) planUpgradeCheck(ctx context.Context, _ []string) (*plan, error
 		case len(check.findings) > 0:
 			return ErrUpgradeChanges
 		}
-		r.say("Checked %s: an upgrade changes no user, index, JSON path or module setting.", counted(check.asked, "server"))
+		r.say("Checked %s: an upgrade changes no user, index, JSON path or module setting.",
+			report.Count(check.asked, "server"))
 		return nil
 	}}, nil
 }
 
 // noteUpgrade adds what upgrade-check would say to a plan. It never stops the task.
-func noteUpgrade(p *plan, servers []*node) {
+func noteUpgrade(p *plan, servers []*remote.Node) {
 	var check upgradeCheck
 	check.add(servers)
 	for _, paragraph := range check.report() {
@@ -74,12 +77,12 @@ type upgradeCheck struct {
 	asked int
 	// findings is in the order of first discovery.
 	findings []upgrade.Finding
-	where    map[upgrade.Finding][]*node
+	where    map[upgrade.Finding][]*remote.Node
 	// gaps has a message for each thing that could not be checked, with the reason.
 	gaps []string
 	// skipping lists the servers whose release may have ignored module settings in their files. Such settings cannot be
 	// queried.
-	skipping []*node
+	skipping []*remote.Node
 	// postponed is set if a suggested ACL line names commands that the server may lack, so that it has to be run after the
 	// upgrade.
 	postponed bool
@@ -89,16 +92,16 @@ func (c *upgradeCheck) gap(what string, err error) {
 	c.gaps = append(c.gaps, fmt.Sprintf("Not checked: %s, because %v", what, err))
 }
 
-func (c *upgradeCheck) add(servers []*node) {
+func (c *upgradeCheck) add(servers []*remote.Node) {
 	if c.where == nil {
-		c.where = map[upgrade.Finding][]*node{}
+		c.where = map[upgrade.Finding][]*remote.Node{}
 	}
 	for _, n := range servers {
 		c.asked++
-		own := n.another() // Use a separate connection, as indexesOf changes the selected database.
-		own.suspect = n.suspect
+		own := n.Another() // Use a separate connection, as indexesOf changes the selected database.
+		own.Suspect = n.Suspect
 		described := c.describe(own)
-		own.close()
+		own.Close()
 		if slices.ContainsFunc(described.Modules, hasSettings) {
 			c.skipping = append(c.skipping, n)
 		}
@@ -120,7 +123,7 @@ func (c *upgradeCheck) report() (paragraphs []string) {
 		return sentinels.Word(resp.Value{Kind: resp.KindBulk, Str: strings.ReplaceAll(text, "\n", `\n`)})
 	}
 	for _, f := range c.findings {
-		text := fmt.Sprintf("%s %s, on %s\n  %s.\n", f.Kind, clean(f.Name), addresses(c.where[f]), f.Change)
+		text := fmt.Sprintf("%s %s, on %s\n  %s.\n", f.Kind, clean(f.Name), remote.Addresses(c.where[f]), f.Change)
 		if f.Detail != "" {
 			text += "  detail:  " + clean(f.Detail) + "\n"
 		}
@@ -131,38 +134,38 @@ func (c *upgradeCheck) report() (paragraphs []string) {
 			"them, as it lacks some of the commands. The log of an upgraded server has them too.")
 	}
 	if len(c.skipping) > 0 {
-		paragraphs = append(paragraphs, "Look for search-*, bf-* and ts-* lines in the files of "+addresses(c.skipping)+
-			". Their release skips those lines and cannot show them, but later ones apply them.")
+		paragraphs = append(paragraphs, "Look for search-*, bf-* and ts-* lines in the files of "+
+			remote.Addresses(c.skipping)+". Their release skips those lines and cannot show them, but later ones apply them.")
 	}
 	return append(paragraphs, c.gaps...)
 }
 
 // describe collects from n the facts that package upgrade's rules need. The result is empty unless an upgrade affects
 // the server.
-func (c *upgradeCheck) describe(n *node) (s upgrade.Server) {
+func (c *upgradeCheck) describe(n *remote.Node) (s upgrade.Server) {
 	modules, err := modulesOf(n)
 	early := false
 	if i := slices.IndexFunc(modules, configs.LoadedModule.AsRedis); i >= 0 {
 		early, err = isEarly(n, modules[i].Module)
 	}
 	if err != nil {
-		c.gap("anything on "+n.target.Address(), err)
+		c.gap("anything on "+n.Target.Address(), err)
 	}
 	if !early {
 		return s
 	}
 	s.Modules = modules
-	restores, _ := n.knows("loadrdb") // LOADRDB came in release 0.4.0. On an error, the server may be 0.3.0.
+	restores, _ := n.Knows("loadrdb") // LOADRDB came in release 0.4.0. On an error, the server may be 0.3.0.
 	s.MayBe030 = !restores
 	if s.Settings, err = settingsOf(n, modules); err != nil {
-		c.gap("the module settings of "+n.target.Address(), err)
+		c.gap("the module settings of "+n.Target.Address(), err)
 	}
 	if s.Users, err = listOf(n, "ACL", "LIST"); err != nil {
-		c.gap("the users of "+n.target.Address(), err)
+		c.gap("the users of "+n.Target.Address(), err)
 	}
 	if slices.ContainsFunc(modules, func(m configs.LoadedModule) bool { return m.Module == &configs.SearchModule }) {
 		if s.Indexes, err = indexesOf(n); err != nil {
-			c.gap("the indexes of "+n.target.Address(), err)
+			c.gap("the indexes of "+n.Target.Address(), err)
 		}
 	}
 	return s
@@ -175,8 +178,8 @@ func textsOf(v resp.Value) (texts []string) {
 	return texts
 }
 
-func listOf(n *node, args ...string) ([]string, error) {
-	v, err := n.do(args...)
+func listOf(n *remote.Node, args ...string) ([]string, error) {
+	v, err := n.Do(args...)
 	return textsOf(v), err
 }
 
@@ -190,8 +193,8 @@ func valueOf(v resp.Value, name string) resp.Value {
 	return resp.Value{}
 }
 
-func modulesOf(n *node) (modules []configs.LoadedModule, err error) {
-	v, err := n.do("MODULE", "LIST")
+func modulesOf(n *remote.Node) (modules []configs.LoadedModule, err error) {
+	v, err := n.Do("MODULE", "LIST")
 	for _, row := range v.Elems {
 		file := valueOf(row, "path").Str
 		if m := configs.ModuleAt(file); m != nil {
@@ -203,12 +206,12 @@ func modulesOf(n *node) (modules []configs.LoadedModule, err error) {
 
 // isEarly reports whether n runs a release before 0.5.0. m is a module that n has loaded under Redis's name. All
 // releases report Valkey's version number, but only the early ones put the module's read commands in @fast or @slow.
-func isEarly(n *node, m *configs.Module) (bool, error) {
+func isEarly(n *remote.Node, m *configs.Module) (bool, error) {
 	const categoriesAt = 6
 	name := map[*configs.Module]string{
 		&configs.JSONModule: "json.get", &configs.BloomModule: "bf.exists", &configs.SearchModule: "ft.search",
 	}[m]
-	v, err := n.do("COMMAND", "INFO", name)
+	v, err := n.Do("COMMAND", "INFO", name)
 	if err != nil {
 		return false, err
 	}
@@ -222,7 +225,7 @@ func isEarly(n *node, m *configs.Module) (bool, error) {
 // settingsOf returns the settings that this release would take from the arguments of n's loadmodule lines. It omits a
 // directive that n has at a non-default value, since that was set under this server's own name for it, which still
 // takes precedence.
-func settingsOf(n *node, modules []configs.LoadedModule) (adopted []configs.Adopted, err error) {
+func settingsOf(n *remote.Node, modules []configs.LoadedModule) (adopted []configs.Adopted, err error) {
 	var lines strings.Builder
 	for _, m := range modules {
 		lines.WriteString("loadmodule")
@@ -238,7 +241,7 @@ func settingsOf(n *node, modules []configs.LoadedModule) (adopted []configs.Adop
 		return nil, err
 	}
 	for _, a := range config.Adopted {
-		value, known, err := n.directive(a.Ours.Name)
+		value, known, err := n.Directive(a.Ours.Name)
 		if err != nil {
 			return config.Adopted, err
 		}
@@ -250,19 +253,19 @@ func settingsOf(n *node, modules []configs.LoadedModule) (adopted []configs.Adop
 }
 
 // indexesOf returns n's search indexes. It goes through the databases until it has found as many as INFO reports.
-func indexesOf(n *node) (all []upgrade.Index, err error) {
-	v, err := n.do("INFO", "search")
+func indexesOf(n *remote.Node) (all []upgrade.Index, err error) {
+	v, err := n.Do("INFO", "search")
 	count := options.Atoi(sentinels.Info(v)["search_number_of_indexes"])
 	for db := 0; err == nil && len(all) < count; db++ {
 		if db > 0 {
-			if _, err = n.do("SELECT", strconv.Itoa(db)); err != nil {
+			if _, err = n.Do("SELECT", strconv.Itoa(db)); err != nil {
 				return all, err
 			}
 		}
 		var names []string
 		names, err = listOf(n, "FT._LIST")
 		for _, name := range names {
-			info, err := n.do("FT.INFO", name)
+			info, err := n.Do("FT.INFO", name)
 			if err != nil {
 				return all, err
 			}

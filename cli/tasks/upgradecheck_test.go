@@ -88,14 +88,14 @@ func TestUpgradeCheck(t *testing.T) {
 				t.Errorf("the check has sent %s", command)
 				return denied
 			})
-			primary := array("name", "m", "ip", "127.0.0.1", "port", fmt.Sprint(server.target.Port))
+			primary := array("name", "m", "ip", "127.0.0.1", "port", fmt.Sprint(server.Target.Port))
 			sentinel := fakeNode(t, "sentinel", func(command string) string {
 				if strings.HasSuffix(command, " MASTER m") {
 					return primary
 				}
 				return array()
 			})
-			group, err := sentinels.New(sentinel.target.Address(), "m", "", client.Local())
+			group, err := sentinels.New(sentinel.Target.Address(), "m", "", client.Local())
 			must(t, err)
 			var out strings.Builder
 			if err := Run([]string{"upgrade-check"}, Shell{Group: group, Out: &out}); !errors.Is(err, c.err) {

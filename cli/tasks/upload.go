@@ -10,6 +10,9 @@ import (
 	"strings"
 
 	"valkey/cli/client"
+	"valkey/cli/remote"
+	"valkey/cli/report"
+	"valkey/cli/retry"
 	"valkey/cli/sentinels"
 	"valkey/frontend/resp"
 )
@@ -34,7 +37,7 @@ type upload struct {
 	staged bool
 
 	// owner is the dedicated connection to the primary that owns the upload. It is nil before and after the upload.
-	owner  *node
+	owner  *remote.Node
 	status sentinels.Row
 	// heldAt is the primary's replication position while the restore keeps clients from writing.
 	heldAt streamPosition
@@ -47,36 +50,36 @@ type upload struct {
 func (u *upload) prepare() error {
 	primary := u.fleet.primary
 	// If the primary answers MISCONF, its replicas would get that error too, and could not sync.
-	if err := primary.order("PING"); strings.HasPrefix(refusal(err), "MISCONF") {
+	if err := primary.Order("PING"); strings.HasPrefix(remote.Refusal(err), "MISCONF") {
 		return fmt.Errorf("%s cannot write its files, and its replicas could not take the new data: see its log", primary)
 	}
-	switch known, err := primary.knows("loadrdb"); {
+	switch known, err := primary.Knows("loadrdb"); {
 	case err != nil:
 		return err
 	case !known:
 		return fmt.Errorf("%s has no LOADRDB, like Valkey's server and ours up to 0.3.0: upgrade it, or restore by hand",
 			primary)
 	}
-	fits, err := primary.repeatable("LOADRDB", "FITS", strconv.FormatInt(u.input.memory(), 10))
+	fits, err := primary.Repeatable("LOADRDB", "FITS", strconv.FormatInt(u.input.memory(), 10))
 	u.canStage = err == nil
 	u.staged = u.inPlace || u.canStage && fits.Int == 0
 	switch {
 	case err != nil && !lacksStep(err):
 		return err
-	case !u.canStage && (u.staged || primary.info["cluster_enabled"] == "1"):
+	case !u.canStage && (u.staged || primary.Info["cluster_enabled"] == "1"):
 		return fmt.Errorf("%s is of release 0.4.0, which restores neither in place nor in a cluster: upgrade it", primary)
 	}
-	if err := cmp.Or(each(u.fleet.servers(), u.checkDatabases), u.fleet.checkModules()); err != nil {
+	if err := cmp.Or(remote.Each(u.fleet.servers(), u.checkDatabases), u.fleet.checkModules()); err != nil {
 		return err
 	}
 	return u.checkDisks()
 }
 
 // lacksStep reports whether an error is that of release 0.4.0, whose LOADRDB knows neither FITS nor STAGE.
-func lacksStep(err error) bool { return client.BadSyntax.In(refusal(err)) }
+func lacksStep(err error) bool { return client.BadSyntax.In(remote.Refusal(err)) }
 
 // checkDatabases fails if n has too few databases for the file.
-func (u *upload) checkDatabases(n *node) error {
+func (u *upload) checkDatabases(n *remote.Node) error {
 	if has := databasesOf(n); has > 0 && has < int64(u.input.Databases) {
 		return fmt.Errorf("the file needs %d databases, and %s has %d", u.input.Databases, n, has)
 	}
@@ -89,7 +92,7 @@ func (f *fleet) checkModules() error {
 	if err != nil {
 		return err
 	}
-	return each(f.replicas, func(n *node) error {
+	return remote.Each(f.replicas, func(n *remote.Node) error {
 		own, err := moduleNames(n)
 		for name := range modules {
 			if err == nil && !own[name] {
@@ -102,13 +105,13 @@ func (f *fleet) checkModules() error {
 
 // databasesOf returns n's number of databases. It returns 0 if CONFIG is disabled, in which case the load itself
 // detects a shortage.
-func databasesOf(n *node) int64 {
-	has, _ := n.record("CONFIG", "GET", "*databases")
+func databasesOf(n *remote.Node) int64 {
+	has, _ := n.Record("CONFIG", "GET", "*databases")
 	switch {
-	case n.info["shard_state"] != "":
+	case n.Info["shard_state"] != "":
 		// A node of a strict cluster may once have been a standalone server, and keeps the databases it had then.
 		return max(has.Int("databases"), has.Int("cluster-databases"))
-	case n.info["cluster_enabled"] == "1":
+	case n.Info["cluster_enabled"] == "1":
 		return has.Int("cluster-databases")
 	}
 	return has.Int("databases")
@@ -116,17 +119,17 @@ func databasesOf(n *node) int64 {
 
 // diskNeed returns how many bytes n will write in addition to its current files. It uses the dump's size as the size of
 // the data.
-func (u *upload) diskNeed(n *node, _ int64) int64 {
+func (u *upload) diskNeed(n *remote.Node, _ int64) int64 {
 	needed := u.input.Bytes
 	if n == u.fleet.primary && u.staged && u.owner == nil {
 		needed += u.input.Bytes // The staged file needs space too.
 	}
-	if n.info["aof_enabled"] != "1" {
+	if n.Info["aof_enabled"] != "1" {
 		return needed
 	}
 	// With both an AOF and a dump, the second file can reuse the space that replacing the first has freed.
-	if points, _, _ := n.directive("save"); points != "" { // CONFIG may be switched off.
-		needed += max(u.input.Bytes-n.info.Int("aof_current_size"), 0)
+	if points, _, _ := n.Directive("save"); points != "" { // CONFIG may be switched off.
+		needed += max(u.input.Bytes-n.Info.Int("aof_current_size"), 0)
 	}
 	return needed
 }
@@ -143,8 +146,8 @@ func (u *upload) checkDisks() error {
 	return fmt.Errorf("the new data does not fit on every disk:%s\nmake room, or stop a replica to leave it out", short)
 }
 
-func moduleNames(server *node) (map[string]bool, error) {
-	v, err := server.repeatable("INFO", "modules")
+func moduleNames(server *remote.Node) (map[string]bool, error) {
+	v, err := server.Repeatable("INFO", "modules")
 	names := map[string]bool{}
 	for name := range strings.FieldsSeq(sentinels.Modules(v)) {
 		names[name] = true
@@ -152,8 +155,8 @@ func moduleNames(server *node) (map[string]bool, error) {
 	return names, err
 }
 
-func keysOf(server *node) (keys int64) {
-	for name, value := range server.info {
+func keysOf(server *remote.Node) (keys int64) {
+	for name, value := range server.Info {
 		if count, ok := strings.CutPrefix(value, "keys="); ok && strings.HasPrefix(name, "db") {
 			count, _, _ = strings.Cut(count, ",")
 			n, _ := strconv.ParseInt(count, 10, 64) // A malformed count is taken as 0.
@@ -166,10 +169,10 @@ func keysOf(server *node) (keys int64) {
 // send runs a LOADRDB subcommand on the upload's connection. It never reconnects, since a new connection would not own
 // the upload.
 func (u *upload) send(args ...string) (resp.Value, error) {
-	if u.owner.conn == nil {
+	if u.owner.Conn == nil {
 		return resp.Value{}, fmt.Errorf("%s has closed the connection", u.owner)
 	}
-	return u.owner.do(append([]string{"LOADRDB"}, args...)...)
+	return u.owner.Do(append([]string{"LOADRDB"}, args...)...)
 }
 
 // refresh updates u.status from LOADRDB STATUS, which also keeps the upload alive.
@@ -188,13 +191,13 @@ func (u *upload) awaitState(ctx context.Context, state string) error {
 	return u.await(ctx, func() error {
 		switch err := u.refresh(); {
 		case err != nil:
-			return finalError{err}
+			return retry.Final(err)
 		case u.status["state"] == state:
 			return nil
 		case u.staged && u.status["state"] == "loading":
 			return fmt.Errorf("%s is checking the file", u.owner)
 		}
-		return fmt.Errorf("%s has loaded %s", u.owner, counted(u.status.Int("keys"), "key"))
+		return fmt.Errorf("%s has loaded %s", u.owner, report.Count(u.status.Int("keys"), "key"))
 	})
 }
 
@@ -205,7 +208,7 @@ const inPlaceCost = "drops its data before it loads the file, and serves nothing
 // the current data. load then asks the operator, and retries in place, dropping the current data first.
 func (u *upload) load(ctx context.Context) error {
 	err := u.transfer(ctx)
-	if u.staged || !u.canStage || !client.NoRoomBeside.In(refusal(err)) {
+	if u.staged || !u.canStage || !client.NoRoomBeside.In(remote.Refusal(err)) {
 		return err
 	}
 	u.end()
@@ -222,8 +225,8 @@ func (u *upload) transfer(ctx context.Context) error {
 	if u.staged {
 		step = "STAGE"
 	}
-	u.owner = u.fleet.primary.another()
-	if _, err := u.owner.do("LOADRDB", step, strconv.FormatInt(u.input.Bytes, 10)); err != nil {
+	u.owner = u.fleet.primary.Another()
+	if _, err := u.owner.Do("LOADRDB", step, strconv.FormatInt(u.input.Bytes, 10)); err != nil {
 		return err
 	}
 	from := &meter{r: u.runner, ctx: ctx, from: whole(u.input.file), verb: "sent"}
@@ -244,7 +247,7 @@ func (u *upload) sendPart(ctx context.Context, part string) error {
 	return u.await(ctx, func() error {
 		switch taken, err := u.send("APPEND", part); {
 		case err != nil:
-			return finalError{err}
+			return retry.Final(err)
 		case taken.Int != 1:
 			return errors.New("the primary is loading earlier parts")
 		}
@@ -256,7 +259,7 @@ func (u *upload) holdWrites(context.Context) error {
 	if _, err := u.send("HOLD"); err != nil {
 		return err
 	}
-	err := u.fleet.primary.refresh()
+	err := u.fleet.primary.Refresh()
 	u.heldAt = positionOf(u.fleet.primary)
 	return err
 }
@@ -291,13 +294,13 @@ func (u *upload) copyPrimary(ctx context.Context) error {
 }
 
 func (u *upload) saveOnReplicas(ctx context.Context) error {
-	return each(u.fleet.replicas, func(n *node) error { return u.writeFiles(ctx, n) })
+	return remote.Each(u.fleet.replicas, func(n *remote.Node) error { return u.writeFiles(ctx, n) })
 }
 
 func (u *upload) end() {
 	if u.owner != nil {
 		_, _ = u.send("END") // If this fails, closing the connection has the same effect a moment later.
-		u.owner.close()
+		u.owner.Close()
 		u.owner = nil
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"valkey/cli/remote"
 	"valkey/store/rdb/rdbcheck"
 )
 
@@ -61,7 +62,7 @@ func TestRestoreGivesUpOnFailingSyncs(t *testing.T) {
 		return bulk(fmt.Sprintf("role:master\r\nmaster_replid:new\r\nsync_full:%d\r\n", syncs.Load()))
 	})
 	replica := fakeNode(t, "server", func(string) string { return bulk("role:slave\r\nmaster_sync_in_progress:1\r\n") })
-	u := &upload{runner: quietRunner(t), fleet: &fleet{primary: primary, replicas: []*node{replica}}}
+	u := &upload{runner: quietRunner(t), fleet: &fleet{primary: primary, replicas: []*remote.Node{replica}}}
 	u.timeout, u.status = time.Hour, map[string]string{"replid": "new"}
 	if err := u.awaitCopies(t.Context()); err == nil || !strings.Contains(err.Error(), "full syncs keep failing") {
 		t.Errorf("the task ends with: %v", err)
@@ -69,7 +70,7 @@ func TestRestoreGivesUpOnFailingSyncs(t *testing.T) {
 }
 
 // committedUpload returns an upload of a 1000-byte file, whose primary has already switched to the restored data.
-func committedUpload(t *testing.T, neededReplicas string, replicas ...*node) *upload {
+func committedUpload(t *testing.T, neededReplicas string, replicas ...*remote.Node) *upload {
 	t.Helper()
 	primary := fakeServer(t, "role:master master_replid:new", map[string]string{
 		"CONFIG GET min": "*2\r\n+min-slaves-to-write\r\n+" + neededReplicas,
@@ -129,7 +130,7 @@ func TestRestoreHoldsWritesOnlyWhileSomethingAdvances(t *testing.T) {
 		readBytes string
 		stalled   bool
 	}{{"1", false}, {"2", false}, {"2", true}} {
-		replica.info["master_sync_read_bytes"] = step.readBytes
+		replica.Info["master_sync_read_bytes"] = step.readBytes
 		s.hold.movedAt = time.Now().Add(-time.Hour)
 		if err := s.checkProgress(); errors.Is(err, errStalled) != step.stalled {
 			t.Errorf("look %d: %v", i, err)
@@ -144,10 +145,10 @@ func TestShortStallLimitsTheWaitForAReplica(t *testing.T) {
 	s := &restore{runner: u.runner, uploads: []*upload{u}}
 	s.maxStall = 4 * time.Second
 	must(t, s.holdWrites(t.Context()))
-	held := replica.patience
+	held := replica.Patience
 	must(t, s.release(t.Context()))
-	if held == 0 || held >= s.maxStall || replica.patience != 0 {
-		t.Errorf("a replica may take %s during the hold, and %s after it", held, replica.patience)
+	if held == 0 || held >= s.maxStall || replica.Patience != 0 {
+		t.Errorf("a replica may take %s during the hold, and %s after it", held, replica.Patience)
 	}
 }
 

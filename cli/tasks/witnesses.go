@@ -26,9 +26,9 @@ func (r *runner) askWitnesses(name string) (all witnesses, first error) {
 	}
 	answers := make(chan answer, len(r.sentinels))
 	for _, s := range r.sentinels {
-		own := s.another()
+		own := s.Another()
 		go func() { // The goroutine owns its connection, whose timeouts end it.
-			defer own.close()
+			defer own.Close()
 			v, err := viewOf(own, name)
 			if err == nil {
 				v.confirmed = hasMajority(own, name)

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"testing"
 
+	"valkey/cli/remote"
 	"valkey/cli/sentinels"
 )
 
@@ -12,7 +13,7 @@ func TestEveryWitnessMustSeeACandidate(t *testing.T) {
 	seeing := func(record, changes row) view {
 		replica := row{"ip": "::2", "port": "1", "runid": "new", "flags": "slave", "master-link-status": "ok"}
 		maps.Copy(replica, changes)
-		return view{asked: &node{}, record: record, replicaRows: []row{{"runid": "other"}, replica}}
+		return view{asked: &remote.Node{}, record: record, replicaRows: []row{{"runid": "other"}, replica}}
 	}
 	strict := func(members string) row { return row{"min-sync-replicas": "1", "sync-members": members} }
 	for name, c := range map[string]struct {
