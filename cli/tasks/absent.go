@@ -16,23 +16,22 @@ const (
 	unlinked = "is not linked to the primary"
 )
 
-func (r *runner) leaveOut(n *remote.Node, why string) {
-	r.absences[n] = why
-	r.absent = append(r.absent, n)
+func (d *directory) leaveOut(n *remote.Node, why string) {
+	d.absences[n] = why
+	d.absent = append(d.absent, n)
 }
 
 // leaveOutSilent excludes from the task the replicas and sentinels that do not answer now, and the sentinels that are
 // cut off from the majority. They stay excluded until the task ends, so that none can join halfway.
-func (r *runner) leaveOutSilent(name string) error {
-	f, err := r.locate(name)
+func (d *directory) leaveOutSilent(name string) error {
+	f, err := d.locate(name)
 	if err != nil {
 		return err
 	}
-	r.majoritySuffices = true
-	for _, n := range slices.Concat(f.replicas, r.sentinels) {
+	for _, n := range slices.Concat(f.replicas, d.sentinels) {
 		cutOff := func() bool { return n.Kind == "sentinel" && f.confirmed && !hasMajority(n, name) }
-		if n != f.asked && !slices.Contains(r.absent, n) && (n.IsSilent() || cutOff()) {
-			r.leaveOut(n, silent)
+		if n != f.asked && !slices.Contains(d.absent, n) && (n.IsSilent() || cutOff()) {
+			d.leaveOut(n, silent)
 		}
 	}
 	return nil
@@ -40,9 +39,9 @@ func (r *runner) leaveOutSilent(name string) error {
 
 // leaveOutUnlinked excludes from the task the replicas that answer, but stay without a link to their primary for
 // briefTrouble. A replica that is waiting for a full sync is recovering, and is kept.
-func (r *runner) leaveOutUnlinked(ctx context.Context, f *fleet) {
+func leaveOutUnlinked(ctx context.Context, r *runner, f *fleet) {
 	var cutOff []*remote.Node
-	_ = r.awaitWithin(ctx, briefTrouble, func() (trouble error) { // The health check reports any other problem later.
+	_ = r.wait.within(ctx, briefTrouble, func() (trouble error) { // The health check reports any other problem later.
 		cutOff = nil
 		if f.checkPrimary() != nil {
 			return nil
@@ -60,17 +59,17 @@ func (r *runner) leaveOutUnlinked(ctx context.Context, f *fleet) {
 		return trouble
 	})
 	for _, n := range cutOff {
-		r.leaveOut(n, unlinked)
+		r.dir.leaveOut(n, unlinked)
 	}
 }
 
 // presentSentinels returns the sentinels that the task has not left out. Suspect ones come last, as each query to them
 // may cost a timeout.
-func (r *runner) presentSentinels() []*remote.Node {
+func (d *directory) presentSentinels() []*remote.Node {
 	var answering, suspect []*remote.Node
-	for _, s := range r.sentinels {
+	for _, s := range d.sentinels {
 		switch {
-		case slices.Contains(r.absent, s):
+		case slices.Contains(d.absent, s):
 		case s.Suspect:
 			suspect = append(suspect, s)
 		default:
@@ -81,16 +80,16 @@ func (r *runner) presentSentinels() []*remote.Node {
 }
 
 // withoutAbsent drops the rows of servers that are left out.
-func (r *runner) withoutAbsent(rows []sentinels.Row) []sentinels.Row {
-	isAbsent := func(row sentinels.Row) bool { return slices.Contains(r.absent, r.servers[row.Addr()]) }
+func (d *directory) withoutAbsent(rows []sentinels.Row) []sentinels.Row {
+	isAbsent := func(row sentinels.Row) bool { return slices.Contains(d.absent, d.servers[row.Addr()]) }
 	return slices.DeleteFunc(rows, isAbsent)
 }
 
 // noteAbsent adds a note to p for each server that is left out. remedy says how such a server catches up.
-func (r *runner) noteAbsent(p *plan, remedy string) {
-	for _, n := range r.absent {
+func (d *directory) noteAbsent(p *plan, remedy string) {
+	for _, n := range d.absent {
 		if n.Kind == "server" {
-			p.note("%s %s, and is left out: %s", n, r.absences[n], remedy)
+			p.note("%s %s, and is left out: %s", n, d.absences[n], remedy)
 		}
 	}
 }

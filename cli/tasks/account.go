@@ -27,8 +27,8 @@ type account struct {
 
 // newAccount reads the user's passwords on nodes. It fails if the password could not be changed without locking out
 // clients.
-func (r *runner) newAccount(where string, nodes []*remote.Node, password string) (*account, error) {
-	a := &account{runner: r, where: where, nodes: nodes, name: r.user, password: password}
+func newAccount(r *runner, where string, nodes []*remote.Node, password string) (*account, error) {
+	a := &account{runner: r, where: where, nodes: nodes, name: r.opts.user, password: password}
 	if a.name == "" {
 		a.name = "default"
 		if n := nodes[0]; n.LoggedIn && n.Target.User != "" {
@@ -43,7 +43,7 @@ func (r *runner) newAccount(where string, nodes []*remote.Node, password string)
 		others := len(hashes)
 		if slices.Contains(hashes, a.hash()) {
 			others--
-		} else if r.finish {
+		} else if r.opts.finish {
 			return fmt.Errorf("%s does not have this password yet: run rotate-password without --finish first", n)
 		}
 		a.others = max(a.others, others)
@@ -55,7 +55,7 @@ func (r *runner) newAccount(where string, nodes []*remote.Node, password string)
 // may not be the one with the configuration files.
 func (a *account) checkDisks(p *plan) error {
 	const fileBytes = 64 << 10
-	short, err := a.shortDisks(a.nodes, spaceForAny, func(*remote.Node, int64) int64 { return fileBytes })
+	short, err := shortDisks(a.runner, a.nodes, spaceForAny, func(*remote.Node, int64) int64 { return fileBytes })
 	if short != "" {
 		p.note("the first step fails, and changes nothing, if a file is on a full disk:%s", short)
 	}
@@ -91,7 +91,7 @@ func (a *account) change(ctx context.Context, done func(hashes []string) bool, r
 		if err != nil && !strings.HasPrefix(remote.Refusal(err), "READONLY") {
 			return err
 		}
-		if err := a.settle(ctx, func() error {
+		if err := a.wait.settle(ctx, func() error {
 			hashes, err := a.hashes(n)
 			if err == nil && !done(hashes) {
 				return fmt.Errorf("%s has replicate-acl, and has not got the change from its primary", n)

@@ -4,13 +4,10 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"strconv"
 	"strings"
 
-	"valkey/cli/client"
 	"valkey/cli/remote"
 	"valkey/cli/retry"
-	"valkey/cli/sentinels"
 )
 
 // automation is one run of a task that a deployment tool calls from a probe, a hook or a playbook. Such a task shows no
@@ -30,13 +27,11 @@ type automation struct {
 func nothingToDo(why string) string { return "Nothing to do: " + why + ". [unchanged]" }
 
 // automated adapts work, which returns a result line, to the plan function of an entry in the task table.
-func automated(
-	work func(*automation, context.Context) (string, error),
-) func(*runner, context.Context, []string) (*plan, error) {
-	return func(r *runner, _ context.Context, args []string) (*plan, error) {
-		out := r.Out
-		r.Out = r.Errs
-		a, err := r.newAutomation(args)
+func automated(work func(*automation, context.Context) (string, error)) planner {
+	return func(_ context.Context, r *runner, args []string) (*plan, error) {
+		out := r.ui.Out
+		r.ui.Out = r.ui.Errs
+		a, err := newAutomation(r, args)
 		if err != nil {
 			return nil, err
 		}
@@ -50,15 +45,15 @@ func automated(
 	}
 }
 
-func (r *runner) newAutomation(args []string) (a *automation, err error) {
-	a = &automation{runner: r, name: r.Group.Name()}
+func newAutomation(r *runner, args []string) (a *automation, err error) {
+	a = &automation{runner: r, name: r.dir.group.Name()}
 	if len(args) > 0 {
-		if a.subject, err = r.serverAt(args[0]); err != nil {
+		if a.subject, err = r.dir.serverAt(args[0]); err != nil {
 			return nil, err
 		}
 	}
-	for address := range strings.FieldsFuncSeq(r.serverList, func(c rune) bool { return c == ',' }) {
-		n, err := r.serverAt(address)
+	for address := range strings.FieldsFuncSeq(r.opts.serverList, func(c rune) bool { return c == ',' }) {
+		n, err := r.dir.serverAt(address)
 		if err != nil {
 			return nil, err
 		}
@@ -67,7 +62,7 @@ func (r *runner) newAutomation(args []string) (a *automation, err error) {
 	if a.name != "" { // With a name, a task can begin while no sentinel answers.
 		return a, nil
 	}
-	names, err := r.watched()
+	names, err := r.dir.watched()
 	switch {
 	case len(names) == 1:
 		a.name = names[0]
@@ -80,7 +75,7 @@ func (r *runner) newAutomation(args []string) (a *automation, err error) {
 // shardOfSubject returns the name of the shard to which a.subject belongs. It queries no other server, as probes have
 // short timeouts.
 func (a *automation) shardOfSubject(names []string) (string, error) {
-	primaries, err := a.shardRecords()
+	primaries, err := a.dir.shardRecords()
 	if len(primaries) == 0 {
 		return "", cmp.Or(err, errChoose(names))
 	}
@@ -101,7 +96,7 @@ func (a *automation) byFleet() (within scope, all []*automation, err error) {
 	if a.name != "" {
 		return scope{names: []string{a.name}}, []*automation{a}, nil
 	}
-	if within, err = a.findScope(); err != nil {
+	if within, err = findScope(a.dir); err != nil {
 		return within, nil, err
 	}
 	if within.cluster == nil {
@@ -123,13 +118,5 @@ func (a *automation) byFleet() (within scope, all []*automation, err error) {
 		own.declared = append(own.declared, n)
 		return nil
 	})
-	return within, all, cmp.Or(err, a.checkComplete(within.cluster))
-}
-
-func (r *runner) serverAt(address string) (*remote.Node, error) {
-	host, port := client.SplitAddress(address)
-	if host == "" || port <= 0 {
-		return nil, fmt.Errorf("%q is not HOST:PORT", address)
-	}
-	return r.server(sentinels.Row{"ip": host, "port": strconv.Itoa(port)}), nil
+	return within, all, cmp.Or(err, checkComplete(a.dir, within.cluster))
 }

@@ -38,20 +38,20 @@ type backup struct {
 
 // planBackup plans the backup task. Unlike other tasks it needs only one server with data, since a fleet in trouble
 // needs its backups most.
-func (r *runner) planBackup(ctx context.Context, args []string) (_ *plan, err error) {
+func planBackup(ctx context.Context, r *runner, args []string) (_ *plan, err error) {
 	b := &backup{runner: r, destination: args[0]}
-	out := r.Out
+	out := r.ui.Out
 	if b.destination == standardStream {
-		r.Out = r.Errs
+		r.ui.Out = r.ui.Errs
 	}
-	if err := r.settle(ctx, b.findFleets); err != nil {
+	if err := r.wait.settle(ctx, b.findFleets); err != nil {
 		return nil, err
 	}
 	b.began = time.Now()
 	if err := b.checkDestination(); err != nil {
 		return nil, err
 	}
-	if err := r.settle(ctx, b.chooseSources); err != nil {
+	if err := r.wait.settle(ctx, b.chooseSources); err != nil {
 		return nil, err
 	}
 	p := &plan{
@@ -66,7 +66,7 @@ func (r *runner) planBackup(ctx context.Context, args []string) (_ *plan, err er
 		b.planFile(p)
 	}
 	for _, from := range b.picks {
-		if _, err := r.survey(from.name); err != nil {
+		if _, err := survey(r.dir, from.name, policy{}); err != nil {
 			p.note("the fleet is not healthy: %v", err)
 		}
 		if from.source.mayBeStale {
@@ -80,8 +80,8 @@ func (r *runner) planBackup(ctx context.Context, args []string) (_ *plan, err er
 // scheduled backup often starts in a new container that gets network access only after some seconds. Once a sentinel
 // has answered, a failure to find the fleets is final. Slots that are being moved also cause a retry.
 func (b *backup) findFleets() (err error) {
-	b.scope, err = b.findScope()
-	answered := slices.ContainsFunc(b.sentinels, func(s *remote.Node) bool { return !s.Suspect })
+	b.scope, err = findScope(b.dir)
+	answered := slices.ContainsFunc(b.dir.sentinels, func(s *remote.Node) bool { return !s.Suspect })
 	switch {
 	case err != nil && answered:
 		return retry.Final(err)
@@ -121,9 +121,9 @@ func (b *backup) seriesName() string {
 
 func (b *backup) checkDestination() (err error) {
 	switch info, _ := os.Stat(b.destination); {
-	case b.keep > 0:
+	case b.opts.keep > 0:
 		b.series, err = newSeries(b.destination, b.seriesName())
-	case b.destination == standardStream && b.Screen:
+	case b.destination == standardStream && b.shell.Screen:
 		err = errors.New("standard output is a terminal: redirect it, or name a file")
 	case b.destination == standardStream:
 		b.destination = "standard output"
@@ -150,8 +150,8 @@ func (b *backup) planFile(p *plan) {
 		return
 	}
 	p.addRecovery(b.install, "sync it to disk, and name it after the time")
-	p.addRecovery(func(context.Context) error { return b.series.prune(b.keep, b.draft.name) },
-		"keep the newest "+report.Count(b.keep, "backup")+", and delete older ones")
+	p.addRecovery(func(context.Context) error { return b.series.prune(b.opts.keep, b.draft.name) },
+		"keep the newest "+report.Count(b.opts.keep, "backup")+", and delete older ones")
 }
 
 func (b *backup) result() string {
@@ -164,11 +164,11 @@ func (b *backup) result() string {
 		from = append(from, p.source.Node)
 		mayBeStale = mayBeStale || p.source.mayBeStale
 		if p.source.caveat != "" {
-			b.say("Note: %s", p.source.caveat)
+			b.ui.Say("Note: %s", p.source.caveat)
 		}
 	}
 	if !mayBeStale {
-		b.recordBackup(b.scope.names, b.dump)
+		recordBackup(b.runner, b.scope.names, b.dump)
 	}
 	return fmt.Sprintf("Saved %s from %s to %s.", b.dump, remote.Addresses(from), b.destination)
 }
@@ -250,15 +250,15 @@ func (b *backup) checkContents() error {
 func (p *pick) fetchFromAny(ctx context.Context, to io.Writer) error {
 	for {
 		out := &tally{to: to}
-		err := p.fetch(ctx, p.source.Node, out)
+		err := p.files.fetch(ctx, p.source.Node, out)
 		if err == nil || out.used || ctx.Err() != nil || p.source.Info["role"] == "master" {
 			return err
 		}
-		p.leaveOut(p.source.Node, "gives no dump")
-		if p.settle(ctx, p.chooseSource) != nil {
+		p.dir.leaveOut(p.source.Node, "gives no dump")
+		if p.wait.settle(ctx, p.chooseSource) != nil {
 			return err
 		}
-		p.say("Note: the dump comes from %s, after this failure: %v", p.source.Target.Address(), err)
+		p.ui.Say("Note: the dump comes from %s, after this failure: %v", p.source.Target.Address(), err)
 	}
 }
 
@@ -274,7 +274,7 @@ func (t *tally) Write(b []byte) (int, error) {
 }
 
 func (b *backup) check(ctx context.Context) (err error) {
-	if b.dump, err = b.verify(ctx, b.draft.Name(), b.draft); err != nil {
+	if b.dump, err = b.files.verify(ctx, b.draft.Name(), b.draft); err != nil {
 		return err
 	}
 	if err := b.checkContents(); err != nil {
@@ -293,7 +293,7 @@ func (b *backup) compare(ctx context.Context) (err error) {
 		}
 	}
 	for _, name := range earlier {
-		switch former, err := b.verifyFile(ctx, name); {
+		switch former, err := b.files.verifyFile(ctx, name); {
 		case errors.Is(err, os.ErrPermission) && b.series != nil:
 			b.larger = name // Keep another user's file, which may be the last good backup.
 		case err != nil:
@@ -323,7 +323,7 @@ func (b *backup) install(ctx context.Context) error {
 				return err
 			}
 		}
-		b.say("Note: the former backup may have much more data than this one, so it is kept as %s", kept)
+		b.ui.Say("Note: the former backup may have much more data than this one, so it is kept as %s", kept)
 	}
 	return b.draft.install()
 }

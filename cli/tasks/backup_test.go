@@ -29,7 +29,7 @@ func TestBackupWaitsForASentinelsFirstAnswerOnly(t *testing.T) {
 	must(t, err)
 	r := newRunner(Shell{Group: group, Out: io.Discard, Errs: io.Discard}, settings{timeout: timeoutDefault})
 	defer r.close()
-	_, err = r.planBackup(t.Context(), []string{standardStream})
+	_, err = planBackup(t.Context(), r, []string{standardStream})
 	if err == nil || !strings.Contains(err.Error(), `no primary is called "other"`) || questions.Load() != 1 {
 		t.Errorf("after %d questions: %v", questions.Load(), err)
 	}

@@ -52,8 +52,8 @@ func gapOf(row sentinels.Row) *gap {
 func (x *rehearsed) hasGaps() bool { return len(x.gaps)+len(x.outages) > 0 }
 
 // planCheck implements the check task: it tells every sentinel to rehearse a failover of each chosen primary.
-func (r *runner) planCheck(context.Context, []string) (*plan, error) {
-	names, err := r.chosen()
+func planCheck(_ context.Context, r *runner, _ []string) (*plan, error) {
+	names, err := r.dir.chosen()
 	if err != nil {
 		return nil, err
 	}
@@ -64,14 +64,14 @@ func (r *runner) planCheck(context.Context, []string) (*plan, error) {
 			if ctx.Err() != nil {
 				return report.ErrInterrupted
 			}
-			found, err := r.rehearse(name)
+			found, err := rehearse(r, name)
 			if err != nil {
 				return err
 			}
 			if i > 0 {
-				r.say("")
+				r.ui.Say("")
 			}
-			found.print(r.Out)
+			found.print(r.ui.Out)
 			if found.hasGaps() {
 				failed = errGaps
 			}
@@ -80,7 +80,7 @@ func (r *runner) planCheck(context.Context, []string) (*plan, error) {
 			}
 		}
 		for _, id := range slices.Sorted(maps.Keys(troubled)) {
-			r.say("\nGap: in the cluster %s, %s", id, troubled[id])
+			r.ui.Say("\nGap: in the cluster %s, %s", id, troubled[id])
 			failed = errGaps
 		}
 		return failed
@@ -88,12 +88,12 @@ func (r *runner) planCheck(context.Context, []string) (*plan, error) {
 }
 
 // rehearse sends SENTINEL REHEARSE to all sentinels concurrently, since each may spend seconds waiting on a firewall.
-func (r *runner) rehearse(name string) (*rehearsed, error) {
-	v, err := r.latestView(name)
+func rehearse(r *runner, name string) (*rehearsed, error) {
+	v, err := r.dir.latestView(name)
 	if err != nil {
 		return nil, err
 	}
-	all := slices.DeleteFunc(slices.Clone(r.sentinels), func(s *remote.Node) bool { return s == v.asked })
+	all := slices.DeleteFunc(slices.Clone(r.dir.sentinels), func(s *remote.Node) bool { return s == v.asked })
 	all = slices.Insert(all, 0, v.asked)
 	replies, errs := make([][]sentinels.Row, len(all)), make([]error, len(all))
 	var asking sync.WaitGroup

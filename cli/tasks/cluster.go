@@ -40,10 +40,7 @@ func addRange(s *slot.Set, first, last int) (valid bool) {
 
 // findCluster discovers the cluster of the node at address, and waits until it is healthy. If tolerant is set, it
 // leaves out unreachable nodes that have no slots, and replicas without a link to their primary.
-func (r *runner) findCluster(ctx context.Context, address string, tolerant bool) (*cluster, error) {
-	if host, port := client.SplitAddress(address); host == "" || port == 0 {
-		return nil, errors.New("the first argument has to be the HOST:PORT of a node")
-	}
+func findCluster(ctx context.Context, r *runner, address string, tolerant bool) (*cluster, error) {
 	c := &cluster{runner: r}
 	c.seed = c.nodeAt(address)
 	if c.seed.Refresh() == nil && c.seed.Info["shard_state"] != "" {
@@ -56,29 +53,29 @@ func (r *runner) findCluster(ctx context.Context, address string, tolerant bool)
 	}
 	for _, m := range members {
 		if n := c.nodeAt(m.Address); tolerant && m.Slots.Empty() && n.IsSilent() {
-			r.leaveOut(n, silent)
+			r.dir.leaveOut(n, silent)
 		}
 	}
 	if tolerant {
 		for _, s := range c.shardsOf(c.present(members)) {
-			r.leaveOutUnlinked(ctx, &s.fleet)
+			leaveOutUnlinked(ctx, r, &s.fleet)
 		}
 	}
-	return c, r.settle(ctx, c.healthy)
+	return c, r.wait.settle(ctx, c.healthy)
 }
 
 func (c *cluster) nodeAt(address string) *remote.Node {
-	if c.servers[address] == nil {
-		t := c.Target
+	if c.dir.servers[address] == nil {
+		t := c.shell.Target
 		t.Socket, t.DB = "", 0
 		t.Host, t.Port = client.SplitAddress(address)
 		t.Timeout = cmp.Or(t.Timeout, briefTrouble)
 		if t.Host == "" { // A node that has met no other does not know its address.
 			t.Host = c.seed.Target.Host
 		}
-		c.servers[address] = &remote.Node{Kind: "server", Target: t}
+		c.dir.servers[address] = &remote.Node{Kind: "server", Target: t}
 	}
-	return c.servers[address]
+	return c.dir.servers[address]
 }
 
 // membersOf returns the members of n's cluster as n sees them, sorted by id.
@@ -111,7 +108,7 @@ func (c *cluster) healthy() error {
 	}
 	members = c.present(members)
 	now := &cluster{shards: c.shardsOf(members)}
-	before := slices.DeleteFunc(c.nodes(), func(n *remote.Node) bool { return slices.Contains(c.absent, n) })
+	before := slices.DeleteFunc(c.nodes(), func(n *remote.Node) bool { return slices.Contains(c.dir.absent, n) })
 	if found, all := len(now.nodes()), max(len(members), len(before)); found < all {
 		return fmt.Errorf("%s sees %d of the %d nodes in their shards", c.seed, found, all)
 	}
@@ -132,7 +129,7 @@ func (c *cluster) healthy() error {
 
 func (c *cluster) present(members []clusternodes.Node) []clusternodes.Node {
 	return slices.DeleteFunc(members, func(m clusternodes.Node) bool {
-		return m.Slots.Empty() && slices.Contains(c.absent, c.servers[m.Address])
+		return m.Slots.Empty() && slices.Contains(c.dir.absent, c.dir.servers[m.Address])
 	})
 }
 
@@ -191,7 +188,7 @@ func (c *cluster) checkNode(n *remote.Node, agreed []clusternodes.Node) error {
 // stops. The name disappears with the connection.
 func (c *cluster) keepOthersOut(n *remote.Node) error {
 	const prefix = "valkey-cli-task:"
-	if c.dryRun {
+	if c.opts.dryRun {
 		return nil
 	}
 	own := prefix + url.QueryEscape(c.holder)
@@ -207,4 +204,15 @@ func (c *cluster) keepOthersOut(n *remote.Node) error {
 		}
 	}
 	return err
+}
+
+// fromSeed adapts a planner to --cluster, where the first argument is the address of any node.
+func fromSeed(planTask planner) planner {
+	return func(ctx context.Context, r *runner, args []string) (*plan, error) {
+		if host, port := client.SplitAddress(args[0]); host == "" || port == 0 {
+			return nil, errors.New("the first argument has to be the HOST:PORT of a node")
+		}
+		r.dir.seed = args[0]
+		return planTask(ctx, r, args[1:])
+	}
 }

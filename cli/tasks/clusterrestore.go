@@ -42,28 +42,28 @@ func (n savedNode) findFile(folder string) string {
 	return n.file(folder, "valkey")
 }
 
-func (r *runner) planClusterRestore(ctx context.Context, args []string) (_ *plan, err error) {
-	if r.restoresKeys() {
-		return r.planKeyRestore(ctx, args[1], func(k *keyRestore, ctx context.Context) ([]*shard, error) {
-			return k.findInCluster(ctx, args[0])
+func planClusterRestore(ctx context.Context, r *runner, args []string) (_ *plan, err error) {
+	if r.opts.restoresKeys() {
+		return planKeyRestore(ctx, r, args[0], func(k *keyRestore, ctx context.Context) ([]*shard, error) {
+			return k.findInCluster(ctx, r.dir.seed)
 		})
 	}
 	s := &restore{runner: r}
-	if err := r.checkAnswerable(args[1]); err != nil {
+	if err := checkAnswerable(r, args[0]); err != nil {
 		return nil, err
 	}
-	open, beside := r.openFleetDump, args[1]
-	if info, err := os.Stat(args[1]); err == nil && info.IsDir() {
-		open, beside = r.openClusterBackup, filepath.Join(args[1], layoutFile)
+	open, beside := r.files.openFleetDump, args[0]
+	if info, err := os.Stat(args[0]); err == nil && info.IsDir() {
+		open, beside = r.files.openClusterBackup, filepath.Join(args[0], layoutFile)
 	}
 	if err := s.nameReplaced(beside, ""); err != nil {
 		return nil, err
 	}
-	c, err := r.findCluster(ctx, args[0], true)
+	c, err := findCluster(ctx, r, r.dir.seed, true)
 	if err != nil {
 		return nil, err
 	}
-	b, err := open(ctx, args[1], s.scratch)
+	b, err := open(ctx, args[0], s.scratch)
 	if err != nil {
 		return nil, err
 	}
@@ -98,7 +98,7 @@ func (r *runner) planClusterRestore(ctx context.Context, args []string) (_ *plan
 		}
 		return s.saveReplaced(ctx)
 	})
-	p.title = fmt.Sprintf("Restore %s from %s (%s in %s, taken at %s)", report.Count(len(layout), "shard"), args[1],
+	p.title = fmt.Sprintf("Restore %s from %s (%s in %s, taken at %s)", report.Count(len(layout), "shard"), args[0],
 		report.Count(keys, "key"), report.Count(len(b.dumps), "file"), b.dumps[0].taken())
 	planned := c.shards
 	p.healthy = func() error { return c.keeps(planned) }
@@ -155,37 +155,37 @@ func readLayout(folder string) (layout []savedNode, err error) {
 
 // openFleetDump opens a single dump file as if it were the backup of a cluster with one shard. It refuses a file that
 // is part of a cluster's backup folder.
-func (r *runner) openFleetDump(ctx context.Context, name, scratch string) (*clusterBackup, error) {
+func (w *workspace) openFleetDump(ctx context.Context, name, scratch string) (*clusterBackup, error) {
 	folder := filepath.Dir(name)
 	layout, _ := readLayout(folder) // Most folders have no layout file.
 	if slices.ContainsFunc(layout, func(n savedNode) bool { return n.findFile(folder) == filepath.Clean(name) }) {
 		return nil, fmt.Errorf("%s is one shard of a backup, and would empty the others: name its folder", name)
 	}
-	in, err := r.openWhole(ctx, name, scratch)
+	in, err := w.openWhole(ctx, name, scratch)
 	if err != nil {
 		return nil, err
 	}
-	return r.backupOf(ctx, in, scratch)
+	return w.backupOf(ctx, in, scratch)
 }
 
 // backupOf wraps one dump as a clusterBackup. The dump owns all slots, unless it contains a slot map.
-func (r *runner) backupOf(ctx context.Context, in *input, scratch string) (*clusterBackup, error) {
+func (w *workspace) backupOf(ctx context.Context, in *input, scratch string) (*clusterBackup, error) {
 	d := &shardDump{input: in}
 	addRange(&d.owned, 0, slot.Count-1)
-	b := &clusterBackup{runner: r, scratch: scratch}
+	b := &clusterBackup{files: w, scratch: scratch}
 	if err := b.add(ctx, d); err != nil {
 		return nil, fmt.Errorf("%s: %w", d.name, err)
 	}
 	return b, nil
 }
 
-func (r *runner) openClusterBackup(ctx context.Context, folder, scratch string) (*clusterBackup, error) {
+func (w *workspace) openClusterBackup(ctx context.Context, folder, scratch string) (*clusterBackup, error) {
 	name := filepath.Join(folder, layoutFile)
 	layout, err := readLayout(folder)
 	if err != nil {
 		return nil, err
 	}
-	b := &clusterBackup{runner: r, scratch: scratch, moved: map[keyName]*shardDump{}}
+	b := &clusterBackup{files: w, scratch: scratch, moved: map[keyName]*shardDump{}}
 	for _, n := range layout {
 		if n.Replicate != "" {
 			continue
@@ -196,7 +196,7 @@ func (r *runner) openClusterBackup(ctx context.Context, folder, scratch string) 
 				return nil, fmt.Errorf("%s: %v is no range of slots", name, span)
 			}
 		}
-		if d.input, err = r.openInput(ctx, n.findFile(folder), scratch); err != nil {
+		if d.input, err = w.openInput(ctx, n.findFile(folder), scratch); err != nil {
 			return nil, err
 		}
 		if err := b.add(ctx, d); err != nil {
@@ -232,6 +232,6 @@ func (b *clusterBackup) checkCoverage(shards []*shard) error {
 	if hasKeys {
 		return fmt.Errorf("%s, so only an empty cluster takes it", gap)
 	}
-	b.caveats = append(b.caveats, gap)
+	b.files.ui.Caveat("%s", gap)
 	return nil
 }

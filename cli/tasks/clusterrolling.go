@@ -27,12 +27,12 @@ type clusterRolling struct {
 	cluster *cluster
 }
 
-func (r *runner) planClusterRolling(ctx context.Context, args []string) (_ *plan, err error) {
-	if !strings.Contains(r.command, hostMark) && !strings.Contains(r.command, portMark) {
+func planClusterRolling(ctx context.Context, r *runner) (_ *plan, err error) {
+	if !strings.Contains(r.opts.command, hostMark) && !strings.Contains(r.opts.command, portMark) {
 		return nil, errNoCommand
 	}
 	t := &clusterRolling{rolling: rolling{runner: r}}
-	if t.cluster, err = r.findCluster(ctx, args[0], false); err != nil {
+	if t.cluster, err = findCluster(ctx, r, r.dir.seed, false); err != nil {
 		return nil, err
 	}
 	all, err := t.machines(ctx)
@@ -41,7 +41,7 @@ func (r *runner) planClusterRolling(ctx context.Context, args []string) (_ *plan
 	}
 	t.left = slices.Clone(all)
 	p := &plan{
-		title:   fmt.Sprintf("Run %q for %s, one at a time", r.command, report.Count(len(all), "machine")),
+		title:   fmt.Sprintf("Run %q for %s, one at a time", r.opts.command, report.Count(len(all), "machine")),
 		healthy: t.cluster.healthy, abort: t.abort,
 		result: func() string { return "All machines are done, and the cluster is healthy." },
 	}
@@ -63,7 +63,7 @@ func (r *runner) planClusterRolling(ctx context.Context, args []string) (_ *plan
 	p.add(func(ctx context.Context) error {
 		return remote.Each(primaries, func(n *remote.Node) error { return t.promote(ctx, n) })
 	}, "hand the shards back to their former primaries")
-	t.guardWrites("the cluster", t.cluster.checkWrites)
+	t.wait.guardWrites("the cluster", t.cluster.checkWrites)
 	var fleets []*fleet
 	for _, s := range t.cluster.shards {
 		fleets = append(fleets, &s.fleet)
@@ -83,7 +83,7 @@ func (t *clusterRolling) machines(ctx context.Context) (all machines, err error)
 		all = append(all, &machine{host: n.Target.Address(), aliases: []string{n.Target.Address()},
 			servers: []*remote.Node{n}})
 	}
-	if !strings.Contains(t.command, portMark) {
+	if !strings.Contains(t.opts.command, portMark) {
 		all = hosts
 	}
 	slices.SortFunc(all, func(a, b *machine) int {
@@ -141,21 +141,21 @@ func (t *clusterRolling) visitNodes(ctx context.Context, m *machine) error {
 		}
 	}
 	at := m.servers[0].Target
-	if err := t.restart(ctx, m, strings.ReplaceAll(t.command, portMark, strconv.Itoa(at.Port)), at.Host); err != nil {
+	if err := t.restart(ctx, m, strings.ReplaceAll(t.opts.command, portMark, strconv.Itoa(at.Port)), at.Host); err != nil {
 		return err
 	}
-	return t.await(ctx, t.cluster.healthy)
+	return t.wait.until(ctx, t.cluster.healthy)
 }
 
 // promote makes n the primary of its shard with CLUSTER FAILOVER, which loses no acknowledged write.
 func (t *clusterRolling) promote(ctx context.Context, n *remote.Node) error {
 	var orderedAt time.Time
-	return t.settle(ctx, func() error {
+	return t.wait.settle(ctx, func() error {
 		if err := t.cluster.healthy(); err != nil || n.Info["role"] == "master" {
 			return err
 		}
 		if time.Since(orderedAt) > takeOverAgain {
-			t.say("      handing over to %s", n.Target.Address())
+			t.ui.Say("      handing over to %s", n.Target.Address())
 			orderedAt = time.Now()
 			if err := n.Order("CLUSTER", "FAILOVER"); err != nil {
 				return err

@@ -9,8 +9,8 @@ import (
 
 // ofClusters lists the tasks that run under --cluster.
 var ofClusters = []task{
-	{name: "restore", arguments: "HOST:PORT FOLDER|FILE", options: restoreOptions, plan: (*runner).planClusterRestore},
-	{name: "rolling", arguments: "HOST:PORT", options: rollingOptions, plan: (*runner).planClusterRolling},
+	{name: "restore", arguments: "HOST:PORT FOLDER|FILE", options: restoreOptions, plan: fromSeed(planRestore)},
+	{name: "rolling", arguments: "HOST:PORT", options: rollingOptions, plan: fromSeed(planRolling)},
 }
 
 func findOfCluster(name string) int {

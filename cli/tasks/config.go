@@ -57,20 +57,19 @@ type change struct {
 
 // planConfigSet is planConfig under the name "config set". Without a terminal it asks no question, since scripts use
 // those words as a plain command.
-func (r *runner) planConfigSet(ctx context.Context, args []string) (*plan, error) {
-	r.yes = r.yes || !r.Terminal || !r.Screen
-	return r.planConfig(ctx, args)
+func planConfigSet(ctx context.Context, r *runner, args []string) (*plan, error) {
+	r.ui.Yes = r.ui.Yes || !r.ui.Terminal || !r.shell.Screen
+	return planConfig(ctx, r, args)
 }
 
 // planConfig plans the configure task. Its progress goes to standard error, and only OK to standard output, as with a
 // plain CONFIG SET.
-func (r *runner) planConfig(ctx context.Context, args []string) (*plan, error) {
-	r.changesLinks = true
-	out := r.Out
-	if !r.dryRun {
-		r.Out = r.Errs
+func planConfig(ctx context.Context, r *runner, args []string) (*plan, error) {
+	out := r.ui.Out
+	if !r.opts.dryRun {
+		r.ui.Out = r.ui.Errs
 	}
-	within, all, err := r.prepareChanges(ctx, strings.ToLower(args[0]), args[1])
+	within, all, err := prepareChanges(ctx, r, strings.ToLower(args[0]), args[1])
 	if err != nil {
 		return nil, fmt.Errorf("%w\nCONFIG SET in capitals reaches the primary alone, without these checks", err)
 	}
@@ -83,7 +82,7 @@ func (r *runner) planConfig(ctx context.Context, args []string) (*plan, error) {
 			for _, c := range all {
 				c.warnOfNextFailure()
 			}
-			r.Out = out
+			r.ui.Out = out
 			return "OK"
 		},
 	}
@@ -95,32 +94,32 @@ func (r *runner) planConfig(ctx context.Context, args []string) (*plan, error) {
 	for _, c := range all {
 		c.addNotes(p)
 	}
-	r.noteAbsent(p, "run this again when it has returned")
+	r.dir.noteAbsent(p, "run this again when it has returned")
 	for _, c := range all {
 		c.addDoubts(p)
 	}
 	if len(all) > 1 {
 		all.guardWrites(r)
 	} else if !first.lacksPrimary() {
-		r.guardWrites(first.fleet.name, first.checkWrites)
+		r.wait.guardWrites(first.fleet.name, first.checkWrites)
 	}
 	return p, nil
 }
 
 // prepareChanges plans setting the directive name to value: one change for a primary with its replicas, or one for each
 // shard of a cluster.
-func (r *runner) prepareChanges(ctx context.Context, name, value string) (within scope, all changes, err error) {
+func prepareChanges(ctx context.Context, r *runner, name, value string) (within scope, all changes, err error) {
 	if why := perServer[name]; why != "" {
 		return within, nil, fmt.Errorf("%s %s", name, why)
 	}
-	if within, err = r.wholeScope(ctx); err != nil {
+	if within, err = wholeScope(ctx, r); err != nil {
 		return within, nil, err
 	}
 	if err := checkShardValue(name, value); err != nil && within.cluster != nil {
 		return within, nil, err
 	}
 	// Wait up to --timeout for the lease: scripts run several of these tasks at once, and expect all to succeed.
-	if within, err = r.lockScope(ctx, r.timeout, within); err != nil {
+	if within, err = lockScope(ctx, r, r.wait.timeout, within); err != nil {
 		return within, nil, err
 	}
 	patientUntil := time.Now().Add(briefTrouble) // All shards share one deadline, as one dead machine affects many.
@@ -201,7 +200,7 @@ func (c *change) warnOfNextFailure() {
 		return
 	}
 	if err := c.fleet.rehearseLoss(); err != nil {
-		c.say("Warning: the value is set, but %v", err)
+		c.ui.Say("Warning: the value is set, but %v", err)
 	}
 }
 
@@ -214,37 +213,37 @@ func (c *change) healthy() error {
 	case c.trouble != nil:
 		return c.fleet.checkPrimary()
 	}
-	_, err := c.unchanged(c.fleet)
+	_, err := unchanged(c.dir, c.fleet, c.policy())
 	return err
 }
 
-func (c *change) lacksPrimary() bool { return slices.Contains(c.absent, c.fleet.primary) }
+func (c *change) lacksPrimary() bool { return slices.Contains(c.dir.absent, c.fleet.primary) }
 
 // findServers waits up to patience for the fleet to be healthy. Failing that, it records why in c.trouble, and proceeds
 // with the servers that answer.
 func (c *change) findServers(ctx context.Context, name string, patience time.Duration) error {
-	c.trouble = c.awaitWithin(ctx, patience, func() (err error) {
-		c.fleet, err = c.survey(name)
+	c.trouble = c.wait.within(ctx, patience, func() (err error) {
+		c.fleet, err = survey(c.dir, name, c.policy())
 		return err
 	})
 	if c.trouble == nil {
 		return nil
 	}
-	if err := c.leaveOutSilent(name); err != nil {
+	if err := c.dir.leaveOutSilent(name); err != nil {
 		return err
 	}
-	return c.settle(ctx, func() (err error) {
-		if c.fleet, err = c.locate(name); err != nil {
+	return c.wait.settle(ctx, func() (err error) {
+		if c.fleet, err = c.dir.locate(name); err != nil {
 			return err
 		}
 		if c.fleet.isLeaderless() && remote.Each(c.fleet.replicas, (*remote.Node).Refresh) == nil {
-			c.leaveOut(c.fleet.primary, silent)
+			c.dir.leaveOut(c.fleet.primary, silent)
 			return nil
 		}
 		if err := errors.Join(c.fleet.checkPrimary(), remote.Each(c.fleet.replicas, (*remote.Node).Refresh)); err != nil {
 			return err
 		}
-		return c.addUnlisted(c.fleet)
+		return addUnlisted(c.dir, c.fleet)
 	})
 }
 
@@ -300,7 +299,7 @@ func (c *change) set(ctx context.Context, n *remote.Node) error {
 	// Wait for the AOF, so that a lack of disk space shows before the next server is changed. Also, a server that
 	// restarted with appendonly yes but no AOF would come up empty.
 	if c.name == "appendonly" {
-		return c.awaitLog(ctx, n)
+		return awaitLog(ctx, c.wait, n)
 	}
 	return nil
 }
@@ -308,8 +307,8 @@ func (c *change) set(ctx context.Context, n *remote.Node) error {
 // awaitStrictSentinels waits until the sentinels can give the primary an in-sync set, so that the primary does not
 // enter strict mode too early.
 func (c *change) awaitStrictSentinels(ctx context.Context) error {
-	return c.settle(ctx, func() error {
-		f, err := c.locate(c.fleet.name)
+	return c.wait.settle(ctx, func() error {
+		f, err := c.dir.locate(c.fleet.name)
 		if err != nil {
 			return err
 		}
@@ -331,8 +330,8 @@ func (c *change) rewrite(ctx context.Context, n *remote.Node) error {
 		return err
 	}
 	// The file may be read-only, or on the full disk that the new value is meant to relieve.
-	c.say("Note: %s loses the value when it restarts: %v", n.Target.Address(), err)
-	return c.confirm(ctx, "Keep the value all the same?")
+	c.ui.Say("Note: %s loses the value when it restarts: %v", n.Target.Address(), err)
+	return c.ui.Confirm(ctx, "Keep the value all the same?")
 }
 
 // undo restores each server's previous value, and returns a description of the resulting state.
@@ -365,4 +364,8 @@ func (c *change) undo() (failures []string) {
 		}
 	}
 	return failures
+}
+
+func (c *change) policy() policy {
+	return policy{changesLinks: true, majoritySuffices: len(c.dir.absent) > 0}
 }

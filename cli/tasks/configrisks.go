@@ -65,7 +65,7 @@ func (c *change) checkReplicas(needed int64, able func(*remote.Node) bool) error
 	if needed > int64(len(replicas)) {
 		return fmt.Errorf("%s %d would stop all writes: %s has %s to count on", c.name, needed, c.fleet.name, has)
 	}
-	c.checked("writes need %d, and %s has %s to count on", needed, c.fleet.name, has)
+	c.ui.Checked("writes need %d, and %s has %s to count on", needed, c.fleet.name, has)
 	return nil
 }
 
@@ -78,11 +78,11 @@ func (c *change) checkStrictStart(needed int64) error {
 	if !c.fleet.confirmed {
 		return fmt.Errorf("strict mode would serve nothing, as %s", noMajority)
 	}
-	if i := slices.IndexFunc(c.absent, func(n *remote.Node) bool { return n.Kind == "server" }); i >= 0 {
+	if i := slices.IndexFunc(c.dir.absent, func(n *remote.Node) bool { return n.Kind == "server" }); i >= 0 {
 		return fmt.Errorf("%s %s, and strict mode would serve nothing until it does: start it, or run forget-retired "+
-			"if it is gone for good", c.absent[i], silent)
+			"if it is gone for good", c.dir.absent[i], silent)
 	}
-	c.checked("all servers answer, as the start of strict mode requires")
+	c.ui.Checked("all servers answer, as the start of strict mode requires")
 	return nil
 }
 
@@ -91,7 +91,7 @@ func (c *change) checkClients(server *remote.Node, limit int64) error {
 	if limit > 0 && limit <= has && limit < server.Info.Int("maxclients") {
 		return fmt.Errorf("with maxclients %d a new connection fails: %s has %d", limit, server, has)
 	}
-	c.checked("%s has %s", server, report.Count(has, "connection"))
+	c.ui.Checked("%s has %s", server, report.Count(has, "connection"))
 	return nil
 }
 
@@ -119,9 +119,9 @@ func (c *change) checkMemory() error {
 	case limit < used:
 		c.doubts = append(c.doubts, usage+" makes it evict keys, which cannot be undone")
 	case stopsEvicting && used > limit/100*nearlyFullPercent:
-		c.caveat("%s soon makes it refuse writes under noeviction", usage)
+		c.ui.Caveat("%s soon makes it refuse writes under noeviction", usage)
 	default:
-		c.checked("%s is enough", usage)
+		c.ui.Checked("%s is enough", usage)
 	}
 	return nil
 }
@@ -143,14 +143,14 @@ func (c *change) checkFiles(ctx context.Context) error {
 			return fmt.Errorf("the last save of %s has failed, so it would refuse writes: check its disk, and run BGSAVE", n)
 		}
 	}
-	needs := c.dumpSize(ctx, c.fleet)
+	needs := dumpSize(ctx, c.runner, c.fleet)
 	switch c.name {
 	case "stop-writes-on-bgsave-error":
 		return nil
 	case "save":
 		needs = c.repeatedDumps(needs)
 	}
-	short, err := c.shortDisks(beginners, spaceForAny, needs)
+	short, err := shortDisks(c.runner, beginners, spaceForAny, needs)
 	if short != "" {
 		return fmt.Errorf("writes would stop, as the data does not fit on every disk:%s", short)
 	}
@@ -183,7 +183,7 @@ func (c *change) repeatedDumps(dump need) need {
 		if !mayHaveDump || free >= 2*one {
 			return 2 * one
 		}
-		c.caveat("the disk of %s has no room for two more dumps, so writes stop unless it has a full-sized one already", n)
+		c.ui.Caveat("the disk of %s has no room for two more dumps, so writes stop unless it has a full-sized one already", n)
 		return one
 	}
 }

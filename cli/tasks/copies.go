@@ -34,7 +34,7 @@ func (u *upload) awaitCopies(ctx context.Context) error {
 		return err
 	}
 	limit := f.primary.Info.Int("sync_full") + syncsMax*int64(len(f.replicas))
-	err := u.settle(ctx, func() error {
+	err := u.wait.settle(ctx, func() error {
 		if err := u.checkHistory(); err != nil {
 			return err
 		}
@@ -48,7 +48,7 @@ func (u *upload) awaitCopies(ctx context.Context) error {
 	if err != nil && (ctx.Err() != nil || !u.leaveOutLaggards()) {
 		return err
 	}
-	return u.writeFiles(ctx, f.primary)
+	return writeFiles(ctx, u.wait, f.primary)
 }
 
 func (u *upload) checkHistory() error {
@@ -106,8 +106,8 @@ func (u *upload) leaveOutLaggards() bool {
 		return false
 	}
 	for _, l := range u.laggards {
-		u.leaveOut(l.Node, "lacks the restored data")
-		u.say("Note: %s is left out, and takes a full sync when it can: %v", l.Target.Address(), l.cause)
+		u.dir.leaveOut(l.Node, "lacks the restored data")
+		u.ui.Say("Note: %s is left out, and takes a full sync when it can: %v", l.Target.Address(), l.cause)
 		u.fleet.replicas = slices.DeleteFunc(u.fleet.replicas, func(n *remote.Node) bool { return n == l.Node })
 	}
 	u.laggards = nil

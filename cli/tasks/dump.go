@@ -52,26 +52,6 @@ func (d *dump) taken() string {
 	return time.Unix(seconds, 0).Format("2006-01-02 15:04:05 MST")
 }
 
-// meter is a reader that counts bytes and prints progress. It fails with errInterrupted once ctx is cancelled.
-type meter struct {
-	r     *runner
-	ctx   context.Context
-	from  io.Reader
-	verb  string
-	bytes int64
-}
-
-func (m *meter) Read(b []byte) (int, error) {
-	if m.ctx.Err() != nil {
-		return 0, report.ErrInterrupted
-	}
-	n, err := m.from.Read(b)
-	m.bytes += int64(n)
-	m.r.metered.Add(int64(n))
-	m.r.progress("%s %s", m.verb, report.Size(m.bytes))
-	return n, err
-}
-
 // memory estimates the bytes that the keys take when they are loaded.
 func (d *dump) memory() int64 { return max(sentinels.Row(d.head).Int("used-mem"), d.Bytes) }
 
@@ -108,21 +88,21 @@ func inspect(name string, from io.Reader) (*dump, error) {
 }
 
 // verify reads the dump in the open file f and checks its checksum, like [inspect], and also prints progress.
-func (r *runner) verify(ctx context.Context, name string, f io.ReaderAt) (*dump, error) {
-	d, err := inspect(name, &meter{r: r, ctx: ctx, from: whole(f), verb: "checked"})
+func (w *workspace) verify(ctx context.Context, name string, f io.ReaderAt) (*dump, error) {
+	d, err := inspect(name, w.ui.Meter(ctx, whole(f), "checked"))
 	if ctx.Err() != nil {
 		return nil, report.ErrInterrupted
 	}
 	return d, err
 }
 
-func (r *runner) verifyFile(ctx context.Context, name string) (*dump, error) {
+func (w *workspace) verifyFile(ctx context.Context, name string) (*dump, error) {
 	f, err := os.Open(name)
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
-	return r.verify(ctx, name, f)
+	return w.verify(ctx, name, f)
 }
 
 func whole(f io.ReaderAt) io.Reader { return io.NewSectionReader(f, 0, math.MaxInt64) }
@@ -152,7 +132,7 @@ func (d *dump) reaches(p streamPosition) error {
 }
 
 // fetch downloads a dump from server with SYNC, over a separate connection.
-func (r *runner) fetch(ctx context.Context, server *remote.Node, to io.Writer) error {
+func (w *workspace) fetch(ctx context.Context, server *remote.Node, to io.Writer) error {
 	n := server.Another()
 	defer n.Close()
 	// A client that announces no version may get an older RDB format, which lacks some types.
@@ -168,14 +148,14 @@ func (r *runner) fetch(ctx context.Context, server *remote.Node, to io.Writer) e
 	conn := n.Conn
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 	conn.Queue("SYNC")
-	if err := errors.Join(conn.SetDeadline(time.Now().Add(r.timeout)), conn.Flush()); err != nil {
+	if err := errors.Join(conn.SetDeadline(time.Now().Add(w.timeout)), conn.Flush()); err != nil {
 		return n.Broken(err)
 	}
 	snapshot, err := conn.AwaitSnapshot(func(string) {})
 	if err != nil {
 		return n.Broken(err)
 	}
-	from := &meter{r: r, ctx: ctx, from: patientReader{n, min(transferSilenceMax, r.timeout)}, verb: "received"}
+	from := w.ui.Meter(ctx, patientReader{n, min(transferSilenceMax, w.timeout)}, "received")
 	_, err = snapshot.CopyTo(to, from)
 	if _, ofFile := errors.AsType[*fs.PathError](err); err != nil && !ofFile {
 		return n.Broken(err)

@@ -25,7 +25,7 @@ const logRoomMin = 256 << 10
 func (u *upload) canFallBack() bool {
 	isHeld := u.owner != nil && u.refresh() == nil
 	mayBeChosen := func(n *remote.Node) bool { return n.Kind == "server" && !n.IsSilent() }
-	if !isHeld || u.copies() > 0 || u.checkStranded() == nil || slices.ContainsFunc(u.absent, mayBeChosen) {
+	if !isHeld || u.copies() > 0 || u.checkStranded() == nil || slices.ContainsFunc(u.dir.absent, mayBeChosen) {
 		return false
 	}
 	return !slices.ContainsFunc(u.laggards, func(l laggard) bool { return !u.couldLeadWithFormerData(l) })
@@ -46,13 +46,13 @@ func (s *restore) fallBack(ctx context.Context) bool {
 	if s.pausedAt.IsZero() || !u.canFallBack() { // Only a fleet under sentinels has its failovers paused.
 		return false
 	}
-	s.say("      failing over to the former data")
+	s.ui.Say("      failing over to the former data")
 	err := s.forceFailover()
 	if err == nil {
-		err = s.awaitWithin(ctx, s.maxStall, u.checkFallenBack)
+		err = s.wait.within(ctx, s.wait.maxStall, u.checkFallenBack)
 	}
 	if err != nil {
-		s.say("Note: the fleet has not returned to the former data: %v", err)
+		s.ui.Say("Note: the fleet has not returned to the former data: %v", err)
 		return false
 	}
 	u.laggards = nil
@@ -65,7 +65,7 @@ func (s *restore) forceFailover() error {
 	if err := s.lease.check(); err != nil {
 		return err
 	}
-	v, err := s.latestView(s.pauses[0])
+	v, err := s.dir.latestView(s.pauses[0])
 	switch {
 	case err != nil:
 		return err

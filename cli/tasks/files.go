@@ -10,8 +10,8 @@ import (
 )
 
 // awaitLog waits until n has no AOF rewrite running or scheduled. Until then, a restart could load older data.
-func (r *runner) awaitLog(ctx context.Context, n *remote.Node) error {
-	return r.await(ctx, func() error {
+func awaitLog(ctx context.Context, w *waiter, n *remote.Node) error {
+	return w.until(ctx, func() error {
 		switch err := n.Refresh(); {
 		case err != nil:
 			return err
@@ -28,8 +28,8 @@ func (r *runner) awaitLog(ctx context.Context, n *remote.Node) error {
 
 // writeFiles waits until n's AOF and dump hold its current data, running BGSAVE if needed. It saves no dump on a server
 // that keeps none.
-func (r *runner) writeFiles(ctx context.Context, n *remote.Node) error {
-	if err := r.awaitLog(ctx, n); err != nil {
+func writeFiles(ctx context.Context, w *waiter, n *remote.Node) error {
+	if err := awaitLog(ctx, w, n); err != nil {
 		return err
 	}
 	points, _, err := n.Directive("save")
@@ -38,7 +38,7 @@ func (r *runner) writeFiles(ctx context.Context, n *remote.Node) error {
 		return err
 	}
 	begun := false
-	return r.await(ctx, func() error {
+	return w.until(ctx, func() error {
 		switch err := n.Refresh(); {
 		case err != nil:
 			return err

@@ -1,7 +1,6 @@
 package tasks
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -84,30 +83,6 @@ func (v *view) dropRetired() {
 	}
 }
 
-// latestView returns the view of a sentinel in contact with a majority, or else the view with the highest config epoch.
-// The first answer will not do, as that sentinel may be cut off together with a former primary.
-func (r *runner) latestView(name string) (latest view, first error) {
-	for _, s := range r.presentSentinels() {
-		v, err := viewOf(s, name)
-		if err != nil {
-			first = cmp.Or(first, err)
-			continue
-		}
-		v.confirmed = hasMajority(s, name)
-		newer := v.record.Int("config-epoch") - latest.record.Int("config-epoch")
-		if v.confirmed && newer >= 0 {
-			return v, nil
-		}
-		if latest.asked == nil || newer > 0 {
-			latest = v
-		}
-	}
-	if latest.asked == nil {
-		return latest, first
-	}
-	return latest, nil
-}
-
 // noMajority begins the messages that say that a sentinel's view of the primary is unconfirmed.
 const noMajority = "no majority of the sentinels confirms the primary"
 
@@ -122,95 +97,13 @@ func hasMajority(s *remote.Node, name string) bool {
 
 func notWatched(err error) bool { return client.NoSuchPrimary.In(remote.Refusal(err)) }
 
-// anySentinel calls try on each sentinel in turn, until a call succeeds. If none does, it returns the first error.
-func (r *runner) anySentinel(try func(*remote.Node) error) (first error) {
-	for _, s := range r.presentSentinels() {
-		err := try(s)
-		if err == nil {
-			return nil
-		}
-		first = cmp.Or(first, err)
-	}
-	return first
-}
-
-// watched returns the sorted names of all primaries that the sentinels watch.
-func (r *runner) watched() (names []string, err error) {
-	err = r.anySentinel(func(s *remote.Node) error {
-		v, err := local(s, "MASTERS")
-		for _, p := range sentinels.Rows(v) {
-			names = append(names, p["name"])
-		}
-		if err == nil && len(names) == 0 {
-			return fmt.Errorf("%s watches no primary", s)
-		}
-		return err
-	})
-	slices.Sort(names)
-	return names, err
-}
-
-// chosen returns the name given with --primary-name, or else the names of all primaries.
-func (r *runner) chosen() ([]string, error) {
-	name := r.Group.Name()
-	if name == "" {
-		return r.watched()
-	}
-	err := r.anySentinel(func(s *remote.Node) error {
-		_, err := local(s, "MASTER", name)
-		return err
-	})
-	if notWatched(err) {
-		err = fmt.Errorf("no primary is called %q", name)
-	}
-	return []string{name}, err
-}
-
-// only is like chosen, for a task that works on a single primary. It fails if there are several.
-func (r *runner) only() (string, error) {
-	names, err := r.chosen()
-	if err != nil {
-		return "", err
-	}
-	if len(names) > 1 {
-		return "", errChoose(names)
-	}
-	return names[0], nil
-}
-
-// locate asks the sentinels for the servers of the primary name. It does not contact the servers.
-func (r *runner) locate(name string) (*fleet, error) {
-	v, err := r.latestView(name)
-	if err != nil {
-		return nil, err
-	}
-	f := &fleet{name: name, view: v}
-	f.replicaRows = r.withoutAbsent(f.replicaRows)
-	f.dropRetired()
-	f.primary = r.server(f.record)
-	slices.SortFunc(f.replicaRows, func(a, b sentinels.Row) int { return cmp.Compare(a.Addr(), b.Addr()) })
-	for _, row := range f.replicaRows {
-		f.replicas = append(f.replicas, r.server(row))
-	}
-	return f, nil
-}
-
-func (r *runner) server(row sentinels.Row) *remote.Node {
-	if r.servers[row.Addr()] == nil {
-		r.servers[row.Addr()] = &remote.Node{
-			Kind: "server", Target: r.Group.Server(row), Spare: r.sparePassword, Suspect: sentinels.Unreachable(row),
-		}
-	}
-	return r.servers[row.Addr()]
-}
-
 // settled waits until the fleet name is healthy, and returns it.
-func (r *runner) settled(ctx context.Context, name string) (*fleet, error) {
-	return r.settledBy(ctx, name, r.survey)
+func settled(ctx context.Context, r *runner, name string, rules policy) (*fleet, error) {
+	return settledBy(ctx, r, name, func(name string) (*fleet, error) { return survey(r.dir, name, rules) })
 }
 
-func (r *runner) settledBy(ctx context.Context, name string, look func(string) (*fleet, error)) (f *fleet, err error) {
-	err = r.settle(ctx, func() (err error) {
+func settledBy(ctx context.Context, r *runner, name string, look func(string) (*fleet, error)) (f *fleet, err error) {
+	err = r.wait.settle(ctx, func() (err error) {
 		f, err = look(name)
 		return err
 	})
@@ -222,8 +115,8 @@ func (r *runner) settledBy(ctx context.Context, name string, look func(string) (
 
 // unchanged is the health check for a task's plan. It reads the fleet's state again, and returns an error that is not
 // retried if the fleet has a server that planned lacks.
-func (r *runner) unchanged(planned *fleet) (*fleet, error) {
-	f, err := r.survey(planned.name)
+func unchanged(d *directory, planned *fleet, rules policy) (*fleet, error) {
+	f, err := survey(d, planned.name, rules)
 	if err != nil {
 		return nil, err
 	}

@@ -30,11 +30,11 @@ func (a *automation) handOver(ctx context.Context) (string, error) {
 	if err := n.Refresh(); err != nil {
 		return "", err
 	}
-	d := &departure{automation: a, patientUntil: time.Now().Add(a.timeout * 3 / 4)}
-	if a.dryRun && n.Info["role"] == "master" {
+	d := &departure{automation: a, patientUntil: time.Now().Add(a.wait.timeout * 3 / 4)}
+	if a.opts.dryRun && n.Info["role"] == "master" {
 		return fmt.Sprintf("Dry run: %s is the primary, and would hand over.", n), nil
 	}
-	if err := a.await(ctx, d.advance); err != nil {
+	if err := a.wait.until(ctx, d.advance); err != nil {
 		return "", err
 	}
 	if !d.moved {
@@ -59,7 +59,7 @@ func (d *departure) advance() error {
 		return retry.Finalf("%s has no replica that could take over", n)
 	}
 	d.moved = true
-	all, err := d.askWitnesses(d.name)
+	all, err := askWitnesses(d.dir, d.name)
 	if err != nil {
 		return err
 	}
@@ -107,7 +107,7 @@ func (d *departure) begin(all witnesses) error {
 // sync, and that are in --servers, if that was given.
 func (d *departure) candidates(all witnesses) []sentinels.Row {
 	return slices.DeleteFunc(slices.Clone(all[0].replicaRows), func(row sentinels.Row) bool {
-		n := d.server(row)
+		n := d.dir.server(row)
 		retired := len(d.declared) > 0 && !slices.Contains(d.declared, n)
 		return retired || all.checkCandidate(row["runid"]) != nil || n.Refresh() != nil
 	})
@@ -116,7 +116,7 @@ func (d *departure) candidates(all witnesses) []sentinels.Row {
 // compareSuccessors orders replicas by priority, and then by longest uptime. For a recently started server, DNS may
 // still give clients and replicas its former address.
 func (d *departure) compareSuccessors(a, b sentinels.Row) int {
-	uptime := func(row sentinels.Row) int64 { return d.server(row).Info.Int("uptime_in_seconds") }
+	uptime := func(row sentinels.Row) int64 { return d.dir.server(row).Info.Int("uptime_in_seconds") }
 	return cmp.Or(cmp.Compare(a.Int("slave-priority"), b.Int("slave-priority")), cmp.Compare(uptime(b), uptime(a)))
 }
 

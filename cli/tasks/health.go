@@ -20,11 +20,22 @@ const catchUpMax = time.Second
 
 var errUnlinked = errors.New(unlinked)
 
+// policy says which faults a health check lets pass. The zero value lets none pass.
+type policy struct {
+	// majoritySuffices accepts a majority of the sentinels, for a task that stops none of them.
+	majoritySuffices bool
+	// needsNoFailover requires neither a majority nor a replica, for a task that keeps the primary.
+	needsNoFailover bool
+	// changesLinks ignores the connection failures that failover rehearsals find, since the task itself may cause or cure
+	// them.
+	changesLinks bool
+}
+
 // survey returns the fleet name with fresh INFO from its servers, or why it is not healthy. In a healthy fleet, every
 // sentinel and server answers, the sentinels agree on the primary and have their quorum, and every replica is up to
 // date. Paused failovers do not count as unhealthy; each task decides about those.
-func (r *runner) survey(name string) (*fleet, error) {
-	f, err := r.locate(name)
+func survey(d *directory, name string, rules policy) (*fleet, error) {
+	f, err := d.locate(name)
 	if err != nil {
 		return nil, err
 	}
@@ -34,13 +45,13 @@ func (r *runner) survey(name string) (*fleet, error) {
 	if err := remote.Each(f.replicas, f.checkReplica); err != nil {
 		return nil, err
 	}
-	if err := r.addUnlisted(f); err != nil {
+	if err := addUnlisted(d, f); err != nil {
 		return nil, err
 	}
 	if err := f.checkStrict(); err != nil {
 		return nil, err
 	}
-	return f, remote.Each(r.presentSentinels(), func(s *remote.Node) error { return r.checkSentinel(f, s) })
+	return f, remote.Each(d.presentSentinels(), func(s *remote.Node) error { return checkSentinel(d, f, s, rules) })
 }
 
 func (f *fleet) checkPrimary() error {
@@ -100,13 +111,13 @@ func (f *fleet) withRemedy(err error, n *remote.Node) error {
 
 // addUnlisted adds to f the replicas that the primary lists but the sentinels do not: new ones, and those with
 // replica-announced no.
-func (r *runner) addUnlisted(f *fleet) error {
-	rows := r.withoutAbsent(f.primary.Followers())
+func addUnlisted(d *directory, f *fleet) error {
+	rows := d.withoutAbsent(f.primary.Followers())
 	if len(rows) <= len(f.replicas) {
 		return nil
 	}
 	for _, row := range rows {
-		n := r.server(row)
+		n := d.server(row)
 		if err := f.checkReplica(n); err != nil {
 			return err
 		}
@@ -141,11 +152,11 @@ func (f *fleet) checkStrict() error {
 	}
 }
 
-func (r *runner) checkSentinel(f *fleet, s *remote.Node) error {
+func checkSentinel(d *directory, f *fleet, s *remote.Node, rules policy) error {
 	v, err := viewOf(s, f.name)
-	v.replicaRows = r.withoutAbsent(v.replicaRows)
+	v.replicaRows = d.withoutAbsent(v.replicaRows)
 	v.dropRetired()
-	if r.majoritySuffices {
+	if rules.majoritySuffices {
 		v.peerRows = nil
 	}
 	switch {
@@ -155,7 +166,7 @@ func (r *runner) checkSentinel(f *fleet, s *remote.Node) error {
 		return err
 	case v.record.Addr() != f.record.Addr():
 		return fmt.Errorf("%s names %s as the primary, and %s names %s", s, v.record.Addr(), f.asked, f.record.Addr())
-	case r.needsNoFailover && !strings.Contains(v.record["flags"], "o_down") && v.record["failover-state"] == "":
+	case rules.needsNoFailover && !strings.Contains(v.record["flags"], "o_down") && v.record["failover-state"] == "":
 		return nil // One sentinel's broken links do not matter, as the task checks the servers itself.
 	case v.record["flags"] != "master":
 		return fmt.Errorf("%s sees the primary as %s %s", s, v.record["flags"], v.record["link-trouble"])
@@ -172,13 +183,13 @@ func (r *runner) checkSentinel(f *fleet, s *remote.Node) error {
 	switch {
 	case v.record["paused-by"] != "" && remote.Refusal(err) != "":
 		return nil
-	case r.changesLinks && isRehearsalGap(remote.Refusal(err)):
+	case rules.changesLinks && isRehearsalGap(remote.Refusal(err)):
 		return nil
 	case strings.Contains(verdict.Str, sentinels.AmongStock):
 		// This sentinel leaves failovers to stock sentinels and has no Raft votes. Ignore release 0.3.0's warning about
 		// votes.
 		return err
-	case err == nil && !r.majoritySuffices && client.VotesChanging.In(verdict.Str):
+	case err == nil && !rules.majoritySuffices && client.VotesChanging.In(verdict.Str):
 		return fmt.Errorf("%s says that a vote is moving, or a voter is silent", s)
 	}
 	return err

@@ -36,12 +36,12 @@ func (s *restore) primaries() (all []*remote.Node) {
 // holdWrites makes the primaries refuse writes, and starts tracking progress. The stall limit is --max-stall plus
 // repl-diskless-sync-delay, for which a primary deliberately waits before a full sync.
 func (s *restore) holdWrites(ctx context.Context) error {
-	s.hold = &hold{limit: s.maxStall, movedAt: time.Now()}
+	s.hold = &hold{limit: s.wait.maxStall, movedAt: time.Now()}
 	for _, n := range s.primaries() {
 		settings, _ := n.Record("CONFIG", "GET", "repl-diskless-sync-delay") // CONFIG may be switched off.
-		s.hold.limit = max(s.hold.limit, s.maxStall+time.Duration(settings.Int("repl-diskless-sync-delay"))*time.Second)
+		s.hold.limit = max(s.hold.limit, s.wait.maxStall+time.Duration(settings.Int("repl-diskless-sync-delay"))*time.Second)
 	}
-	s.setReplicasPatience(min(remote.AnswerMax, max(s.maxStall/2, time.Second)))
+	s.setReplicasPatience(min(remote.AnswerMax, max(s.wait.maxStall/2, time.Second)))
 	return s.onAll((*upload).holdWrites)(ctx)
 }
 
@@ -64,7 +64,7 @@ func (s *restore) checkProgress() error {
 	if err := remote.Each(s.primaries(), (*remote.Node).Refresh); err != nil {
 		return err
 	}
-	marks := []string{strconv.FormatInt(s.metered.Load(), 10)}
+	marks := []string{strconv.FormatInt(s.ui.Metered(), 10)}
 	for _, u := range s.uploads {
 		marks = append(marks, u.status["state"], u.status["keys"])
 		for _, n := range u.fleet.servers() {

@@ -21,20 +21,20 @@ func (t *rolling) addHomecoming(p *plan) {
 				return err
 			}
 		}
-		return t.await(ctx, t.healthy)
+		return t.wait.until(ctx, t.healthy)
 	}, "return each shard to its present primary, by a coordinated failover")
 }
 
 // bringHome fails a shard back to the primary of before. If the sentinels refuse, it only prints a note, since the
 // shard still serves.
 func (t *rolling) bringHome(ctx context.Context, before *fleet) error {
-	now, err := t.settled(ctx, before.name)
+	now, err := settled(ctx, t.runner, before.name, policy{})
 	if err != nil || now.primary == before.primary {
 		return err
 	}
 	t.prepareHandBack(now)
-	err = t.awaitWithin(ctx, briefTrouble, func() error {
-		if f, err := t.locate(before.name); err != nil || f.primary == before.primary {
+	err = t.wait.within(ctx, briefTrouble, func() error {
+		if f, err := t.dir.locate(before.name); err != nil || f.primary == before.primary {
 			return err
 		}
 		return t.orderReturn(before)
@@ -43,12 +43,12 @@ func (t *rolling) bringHome(ctx context.Context, before *fleet) error {
 		return err
 	}
 	if err != nil {
-		t.say("Note: %s stays with %s: %v", before.name, now.primary.Target.Address(), err)
+		t.ui.Say("Note: %s stays with %s: %v", before.name, now.primary.Target.Address(), err)
 		return nil
 	}
-	if now, err = t.settled(ctx, before.name); err != nil {
+	if now, err = settled(ctx, t.runner, before.name, policy{}); err != nil {
 		return fmt.Errorf("after the failover: %w", err)
 	}
-	t.say("      the primary of %s is %s", before.name, now.primary.Target.Address())
+	t.ui.Say("      the primary of %s is %s", before.name, now.primary.Target.Address())
 	return nil
 }

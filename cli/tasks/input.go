@@ -12,8 +12,6 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
-	"valkey/internal/datafile"
-	"valkey/internal/vfs"
 	"valkey/store/rdb"
 )
 
@@ -32,42 +30,42 @@ type input struct {
 }
 
 // checkAnswerable refuses to read both a dump and the operator's answer from standard input.
-func (r *runner) checkAnswerable(name string) error {
-	if name == standardStream && (r.Terminal || !r.yes && !r.dryRun) {
+func checkAnswerable(r *runner, name string) error {
+	if name == standardStream && (r.ui.Terminal || !r.ui.Yes && !r.opts.dryRun) {
 		return errors.New("- takes the dump from a pipe or a redirection, which cannot also answer: add --yes")
 	}
 	return nil
 }
 
 // openInput opens and verifies the dump name. A pipe or a compressed file is first copied to a scratch file in folder.
-func (r *runner) openInput(ctx context.Context, name, folder string) (in *input, err error) {
+func (w *workspace) openInput(ctx context.Context, name, folder string) (in *input, err error) {
 	in = &input{name: name}
 	if name != standardStream {
-		in.file, err = r.openPlain(ctx, name, folder)
+		in.file, err = w.openPlain(ctx, name, folder)
 	} else {
 		in.name = "standard input"
-		in.file, err = r.unpack(ctx, in.name, r.In, folder)
+		in.file, err = w.unpack(ctx, in.name, w.ui.In, folder)
 	}
 	if err != nil {
 		return nil, err
 	}
-	return in, r.checkInput(ctx, in)
+	return in, w.checkInput(ctx, in)
 }
 
 // openWhole is like openInput, for a dump that is to replace all data.
-func (r *runner) openWhole(ctx context.Context, name, folder string) (*input, error) {
-	in, err := r.openInput(ctx, name, folder)
+func (w *workspace) openWhole(ctx context.Context, name, folder string) (*input, error) {
+	in, err := w.openInput(ctx, name, folder)
 	if err == nil && in.partial {
 		return nil, errPartial(in.name)
 	}
 	return in, err
 }
 
-func (r *runner) checkInput(ctx context.Context, in *input) (err error) {
+func (w *workspace) checkInput(ctx context.Context, in *input) (err error) {
 	if commandsAt(in.file, 0) {
 		return errAppendOnly(in.name)
 	}
-	switch in.dump, err = r.verify(ctx, in.name, in.file); {
+	switch in.dump, err = w.verify(ctx, in.name, in.file); {
 	case err != nil:
 		return err
 	case !in.Loads():
@@ -80,12 +78,12 @@ func (r *runner) checkInput(ctx context.Context, in *input) (err error) {
 	return nil
 }
 
-func (r *runner) openPlain(ctx context.Context, name, folder string) (*os.File, error) {
+func (w *workspace) openPlain(ctx context.Context, name, folder string) (*os.File, error) {
 	f, err := os.Open(name)
 	if err != nil {
 		return nil, err
 	}
-	r.files = append(r.files, f)
+	w.open = append(w.open, f)
 	head := make([]byte, headBytes)
 	_, _ = f.ReadAt(head, 0) // For a pipe this fails, and head stays zero.
 	switch info, err := f.Stat(); {
@@ -96,7 +94,7 @@ func (r *runner) openPlain(ctx context.Context, name, folder string) (*os.File, 
 	case info.Mode().IsRegular() && !isGzip(head) && !isZstd(head):
 		return f, nil
 	}
-	return r.unpack(ctx, name, f, folder)
+	return w.unpack(ctx, name, f, folder)
 }
 
 func isGzip(head []byte) bool { return bytes.HasPrefix(head, []byte{0x1f, 0x8b}) }
@@ -104,12 +102,12 @@ func isGzip(head []byte) bool { return bytes.HasPrefix(head, []byte{0x1f, 0x8b})
 func isZstd(head []byte) bool { return new(zstd.Header).Decode(head) == nil }
 
 // unpack copies a stream to a scratch file, without its gzip or zstd compression.
-func (r *runner) unpack(ctx context.Context, name string, from io.Reader, folder string) (*os.File, error) {
-	f, err := r.scratchFile(folder)
+func (w *workspace) unpack(ctx context.Context, name string, from io.Reader, folder string) (*os.File, error) {
+	f, err := w.scratchFile(folder)
 	if err != nil {
 		return nil, err
 	}
-	switch err := copyUnpacked(f, &meter{r: r, ctx: ctx, from: from, verb: "read"}); {
+	switch err := copyUnpacked(f, w.ui.Meter(ctx, from, "read")); {
 	case errors.Is(err, io.ErrUnexpectedEOF):
 		return nil, fmt.Errorf("%s is damaged or cut off", name)
 	case errors.Is(err, zstd.ErrWindowSizeExceeded), errors.Is(err, zstd.ErrDecoderSizeExceeded):
@@ -150,17 +148,6 @@ func copyUnpacked(to io.Writer, from io.Reader) error {
 	}
 	_, err := io.Copy(to, in)
 	return err
-}
-
-// scratchFile creates a temporary file in folder and unlinks it at once, so that not even a killed task leaves it
-// behind.
-func (r *runner) scratchFile(folder string) (*os.File, error) {
-	f, err := os.CreateTemp(folder, ".restore-*.tmp")
-	if err != nil {
-		return nil, err
-	}
-	r.files = append(r.files, f)
-	return f, datafile.Remove(vfs.OS{}, f.Name(), datafile.Temporary)
 }
 
 // commandsAt reports whether an AOF command or annotation begins at offset. This detects an AOF with an RDB preamble,

@@ -46,8 +46,8 @@ func TestPackedInputIsReadWholeOrRefused(t *testing.T) {
 			must(t, os.WriteFile(file, data[:n], 0o600))
 			for _, name := range []string{file, standardStream} {
 				r := quietRunner(t)
-				r.In = bytes.NewReader(data[:n])
-				in, err := r.openInput(t.Context(), name, scratch)
+				r.ui.In = bytes.NewReader(data[:n])
+				in, err := r.files.openInput(t.Context(), name, scratch)
 				if (err == nil) != (n == len(data)) || err == nil && in.Keys() != 1 {
 					t.Errorf("%d of %d bytes of %s from %s: %v", n, len(data), format, name, err)
 				}
@@ -67,10 +67,28 @@ func TestLongWindowIsRefusedWithAdvice(t *testing.T) {
 	lastRawBlock := string([]byte{byte(len(oneKey)<<3 | 1), 0, 0}) + oneKey
 	for windowLog, accepted := range map[byte]bool{27: true, 30: false, 31: false} {
 		r := quietRunner(t)
-		r.In = strings.NewReader(magic + string([]byte{0, (windowLog - windowLogMin) << 3}) + lastRawBlock)
-		_, err := r.openInput(t.Context(), standardStream, t.TempDir())
+		r.ui.In = strings.NewReader(magic + string([]byte{0, (windowLog - windowLogMin) << 3}) + lastRawBlock)
+		_, err := r.files.openInput(t.Context(), standardStream, t.TempDir())
 		if (err == nil) != accepted || err != nil && !strings.Contains(err.Error(), "zstd -dc --long=31") {
 			t.Errorf("--long=%d: %v", windowLog, err)
+		}
+	}
+}
+
+func TestRestoreRefusesAnAppendOnlyFile(t *testing.T) {
+	const dump = "REDIS0009\xff\x00\x00\x00\x00\x00\x00\x00\x00"
+	const command = "*2\r\n$3\r\nDEL\r\n$1\r\nk\r\n"
+	file := filepath.Join(t.TempDir(), "file")
+	for text, refused := range map[string]bool{
+		dump: false, dump + strings.Repeat("a1", 20): false,
+		dump + command: true, dump + "#TS:1\r\n" + command: true, command: true,
+	} {
+		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		_, err := quietRunner(t).files.openInput(t.Context(), file, t.TempDir())
+		if (err != nil) != refused || refused && !strings.Contains(err.Error(), "append-only") {
+			t.Errorf("%q: %v", text, err)
 		}
 	}
 }

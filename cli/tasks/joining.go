@@ -13,22 +13,22 @@ import (
 // for replicaof.
 func (a *automation) findPrimary(ctx context.Context) (found string, err error) {
 	if a.name == "" {
-		if a.name, err = a.only(); err != nil {
+		if a.name, err = a.dir.only(); err != nil {
 			return "", err
 		}
 	}
 	var founder *remote.Node
-	if a.founder != "" {
-		if founder, err = a.serverAt(a.founder); err != nil {
+	if a.opts.founder != "" {
+		if founder, err = a.dir.serverAt(a.opts.founder); err != nil {
 			return "", err
 		}
 	}
-	err = a.await(ctx, func() error {
-		all, err := a.askWitnesses(a.name)
+	err = a.wait.until(ctx, func() error {
+		all, err := askWitnesses(a.dir, a.name)
 		if err != nil {
 			return err
 		}
-		f := &fleet{name: a.name, view: all[0], primary: a.server(all[0].record)}
+		f := &fleet{name: a.name, view: all[0], primary: a.dir.server(all[0].record)}
 		found = f.record["ip"] + " " + f.record["port"]
 		if f.primary == founder {
 			return a.checkNoData(founder)

@@ -46,23 +46,23 @@ func (k *keyRestore) compare(ctx context.Context, name string) (err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var census *keyCensus
-	if k.dryRun && !k.deleteExtra { // Counting scans all keys of the primaries, however few are restored.
+	if k.opts.dryRun && !k.opts.deleteExtra { // Counting scans all keys of the primaries, however few are restored.
 		census = k.beginCensus(ctx)
 	}
 	if k.source, err = k.openSource(ctx, name); err != nil {
 		return err
 	}
-	if k.batches.file, err = k.scratchFile(k.scratch); err != nil {
+	if k.batches.file, err = k.files.scratchFile(k.scratch); err != nil {
 		return err
 	}
 	if err := k.eachSelected(ctx, c.take); err != nil {
 		return err
 	}
 	if c.found == 0 {
-		return fmt.Errorf("%s has none of %s", k.source.name, k.selection)
+		return fmt.Errorf("%s has none of %s", k.source.name, k.opts.selection)
 	}
 	for i, t := range k.targets {
-		if k.deleteExtra {
+		if k.opts.deleteExtra {
 			if err := c.queueExtra(ctx, i); err != nil {
 				return err
 			}
@@ -103,7 +103,7 @@ func (c *comparison) take(it *rdb.Item) error {
 func (c *comparison) hash(db int, key []byte) uint64 { return maphash.Bytes(c.seed, key) + uint64(db) }
 
 func (c *comparison) queue(target, db int, change keyChange) error {
-	if c.deleteExtra {
+	if c.opts.deleteExtra {
 		c.listed[c.hash(db, change.key)] = struct{}{}
 	}
 	q := &c.queues[target]
@@ -148,7 +148,7 @@ func (c *comparison) flush(target int) error {
 func (c *comparison) record(target int, changes []keyChange) (err error) {
 	for i := range changes {
 		change := &changes[i]
-		if !change.wanted.exists() && change.old.exists() && !c.deleteExtra { // The source lists the key as deleted.
+		if !change.wanted.exists() && change.old.exists() && !c.opts.deleteExtra { // The source lists the key as deleted.
 			c.extra++
 			change.old = keyValue{}
 		}
@@ -169,7 +169,7 @@ func (c *comparison) record(target int, changes []keyChange) (err error) {
 	}
 	q := &c.queues[target]
 	q.growth.add(changes)
-	if c.dryRun {
+	if c.opts.dryRun {
 		return nil
 	}
 	return c.batches.push(keyBatch{target, q.db, changes})

@@ -66,7 +66,7 @@ func (k *keyRestore) beginCensus(ctx context.Context) *keyCensus {
 	go func() { // The goroutine ends with ctx.
 		var err error
 		for _, t := range k.targets {
-			err = cmp.Or(err, t.scan(ctx, &k.selection, func(_ int, key string) error {
+			err = cmp.Or(err, t.scan(ctx, &k.opts.selection, func(_ int, key string) error {
 				c.bySlot[slot.Of([]byte(key))]++
 				return nil
 			}))
@@ -90,7 +90,7 @@ func (c *keyCensus) count(slots *slot.Set) (keys int, err error) {
 
 // queueExtra queues a primary's extra keys for deletion.
 func (c *comparison) queueExtra(ctx context.Context, target int) error {
-	return c.targets[target].scan(ctx, &c.selection, func(db int, name string) error {
+	return c.targets[target].scan(ctx, &c.opts.selection, func(db int, name string) error {
 		key := []byte(name)
 		if _, listed := c.listed[c.hash(db, key)]; listed || !c.source.owned.Has(slot.Of(key)) {
 			return nil

@@ -67,29 +67,29 @@ func (n *keyCounts) String() string {
 func (s *settings) restoresKeys() bool { return s.selection.given() || s.deleteExtra || s.fromSetAside }
 
 // planKeyRestore plans the restore of some keys of the dump name.
-func (r *runner) planKeyRestore(ctx context.Context, name string, find shardFinder) (_ *plan, err error) {
+func planKeyRestore(ctx context.Context, r *runner, name string, find shardFinder) (_ *plan, err error) {
 	switch {
-	case !r.selection.given():
+	case !r.opts.selection.given():
 		return nil, errors.New("--delete-extra and --set-aside need --keys or --database; --keys '*' takes every key")
-	case r.Narrowed:
+	case r.shell.Narrowed:
 		return nil, errors.New("-n and --pattern do not choose what is restored: use only --database and --keys")
-	case r.inPlace:
+	case r.opts.inPlace:
 		return nil, errors.New("--in-place replaces all data, so it excludes --keys and --database")
 	}
 	k := &keyRestore{restore: &restore{runner: r}}
 	beside := name
-	if r.fromSetAside {
+	if r.opts.fromSetAside {
 		beside = "."
 	} else if exists(filepath.Join(name, layoutFile)) {
 		beside = filepath.Join(name, layoutFile)
 	}
-	if err := cmp.Or(r.checkAnswerable(name), k.nameReplaced(beside, ".rdb")); err != nil {
+	if err := cmp.Or(checkAnswerable(r, name), k.nameReplaced(beside, ".rdb")); err != nil {
 		return nil, err
 	}
 	if k.scale, err = store.New(store.Options{Databases: 1, Kinds: kinds.All()}); err != nil {
 		return nil, err
 	}
-	r.files = append(r.files, k.scale)
+	r.files.open = append(r.files.open, k.scale)
 	if err := k.findTargets(ctx, find); err != nil {
 		return nil, err
 	}
@@ -102,7 +102,7 @@ func (r *runner) planKeyRestore(ctx context.Context, name string, find shardFind
 
 func (k *keyRestore) planChanges() *plan {
 	p := &plan{
-		title: fmt.Sprintf("Restore %s of %s from %s (taken at %s)", k.selection, k.subject, k.source.name,
+		title: fmt.Sprintf("Restore %s of %s from %s (taken at %s)", k.opts.selection, k.subject, k.source.name,
 			k.source.dumps[0].taken()),
 		healthy: k.healthy,
 		abort: func() string {
@@ -121,13 +121,13 @@ func (k *keyRestore) planChanges() *plan {
 	if k.extra > 0 {
 		p.note("deleted, missing or expired in the file, and kept unless you add --delete-extra: %s",
 			report.Count(k.extra, "key"))
-	} else if !k.dryRun && !k.deleteExtra && !k.source.owned.Empty() {
+	} else if !k.opts.dryRun && !k.opts.deleteExtra && !k.source.owned.Empty() {
 		p.note("chosen keys that the file lacks stay, unless you add --delete-extra; --dry-run counts them")
 	}
 	changes := fmt.Sprintf("add %s, overwrite %d and delete %d", report.Count(k.planned.added, "key"),
 		k.planned.overwritten, k.planned.deleted)
 	saving := "saving each present value to " + k.replaced + " first"
-	if k.noSave {
+	if k.opts.noSave {
 		saving = "without saving the present values"
 	}
 	p.add(k.apply, "%s, %s", changes, saving)
@@ -135,7 +135,7 @@ func (k *keyRestore) planChanges() *plan {
 	if k.planned.total() > 0 {
 		p.question = fmt.Sprintf("In %s, %s?", k.subject, changes)
 	}
-	k.noteAbsent(p, "it catches up when it returns")
+	k.dir.noteAbsent(p, "it catches up when it returns")
 	return p
 }
 
@@ -150,7 +150,7 @@ func (k *keyRestore) apply(ctx context.Context) (err error) {
 		if err := k.applyBatch(ctx, &b); err != nil {
 			return err
 		}
-		k.progress("restored %d of %s", k.done.total(), report.Count(k.planned.total(), "key"))
+		k.ui.Progress("restored %d of %s", k.done.total(), report.Count(k.planned.total(), "key"))
 	}
 	if k.busy > 0 {
 		return fmt.Errorf("clients change %s, such as %.200q, faster than the task can save the value: stop them, or "+
@@ -188,7 +188,7 @@ func (k *keyRestore) applyBatch(ctx context.Context, b *keyBatch) error {
 				return err
 			}
 		}
-		missed, err := t.swap(left, !k.noSave, &k.done)
+		missed, err := t.swap(left, !k.opts.noSave, &k.done)
 		k.former.withdraw(missed)
 		if err != nil {
 			return err
@@ -214,7 +214,7 @@ func (k *keyRestore) checkLease() error {
 
 // awaitReplicas fails after a failover, since the new primary may lack some changes.
 func (k *keyRestore) awaitReplicas(ctx context.Context) error {
-	if err := k.settle(ctx, k.healthy); err != nil {
+	if err := k.wait.settle(ctx, k.healthy); err != nil {
 		return err
 	}
 	var evictions []string
@@ -230,7 +230,7 @@ func (k *keyRestore) awaitReplicas(ctx context.Context) error {
 		}
 	}
 	if evictions != nil {
-		k.say("Warning: while the task ran, %s", strings.Join(evictions, ", and "))
+		k.ui.Say("Warning: while the task ran, %s", strings.Join(evictions, ", and "))
 	}
 	return nil
 }

@@ -95,7 +95,7 @@ func (s *savedKeys) finish(kinds *store.Kinds) error {
 		return err
 	}
 	defer clean.file.drop()
-	err := s.extract(context.Background(), s.file, true, rdb.Extraction{
+	err := s.files.extract(context.Background(), s.file, true, rdb.Extraction{
 		Kinds: kinds, Wanted: func(int, []byte) bool { return true },
 		Visit: func(it *rdb.Item) error {
 			if _, err := clean.out.Key(it.DB, it.Key, it.Payload, it.ExpireAt); err != nil || clean.out.Pending() < batchBytes {
@@ -123,7 +123,7 @@ func (s *savedKeys) where() string {
 
 // extract is like rdb.Extract, but delivers only keys. From a partial dump it omits those that were withdrawn, and
 // delivers those that it lists as deleted without a payload.
-func (r *runner) extract(ctx context.Context, file io.ReaderAt, partial bool, x rdb.Extraction) error {
+func (w *workspace) extract(ctx context.Context, file io.ReaderAt, partial bool, x rdb.Extraction) error {
 	withdrawn, visit, wanted := map[int64]bool{}, x.Visit, x.Wanted
 	x.Visit = func(it *rdb.Item) error {
 		switch {
@@ -150,5 +150,5 @@ func (r *runner) extract(ctx context.Context, file io.ReaderAt, partial bool, x 
 		}
 		x.Wanted = wanted
 	}
-	return rdb.Extract(&meter{r: r, ctx: ctx, from: whole(file), verb: "read"}, x)
+	return rdb.Extract(w.ui.Meter(ctx, whole(file), "read"), x)
 }

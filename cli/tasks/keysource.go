@@ -73,27 +73,27 @@ func (k *keyRestore) openSource(ctx context.Context, name string) (_ *keySource,
 	s := &keySource{name: name}
 	var in *input
 	switch {
-	case k.fromSetAside:
+	case k.opts.fromSetAside:
 		in, err = k.openKept(ctx, name)
 	case exists(filepath.Join(name, layoutFile)):
-		s.clusterBackup, err = k.openClusterBackup(ctx, name, k.scratch)
+		s.clusterBackup, err = k.files.openClusterBackup(ctx, name, k.scratch)
 		return s, err
 	default:
-		in, err = k.openInput(ctx, name, k.scratch)
+		in, err = k.files.openInput(ctx, name, k.scratch)
 	}
 	if err != nil {
 		return nil, err
 	}
-	if pattern := in.head[rdb.AuxPattern]; pattern != "" && pattern == string(k.selection.pattern) {
+	if pattern := in.head[rdb.AuxPattern]; pattern != "" && pattern == string(k.opts.selection.pattern) {
 		in.partial = false // The file has every selected key.
 	}
-	if in.partial && k.deleteExtra && in.head[rdb.AuxDeleted] == "" {
+	if in.partial && k.opts.deleteExtra && in.head[rdb.AuxDeleted] == "" {
 		return nil, errPartial(in.name)
 	}
 	s.name = in.name
 	if len(k.targets) == 1 && in.head[rdb.AuxSlotMap] == "" { // Slots play no part, which saves a pass over the file.
 		s.clusterBackup = &clusterBackup{dumps: []*shardDump{{input: in}}, owned: *slot.Every()}
-	} else if s.clusterBackup, err = k.backupOf(ctx, in, k.scratch); err != nil {
+	} else if s.clusterBackup, err = k.files.backupOf(ctx, in, k.scratch); err != nil {
 		return nil, err
 	}
 	switch d := s.dumps[0]; {
@@ -104,7 +104,7 @@ func (k *keyRestore) openSource(ctx context.Context, name string) (_ *keySource,
 		for _, t := range k.targets {
 			if !d.filled.Meets(&t.slots) {
 				s.owned = *s.owned.Without(&t.slots)
-				k.caveat("the file has no key of the slots of %s, whose keys stay as they are", t.Node)
+				k.ui.Caveat("the file has no key of the slots of %s, whose keys stay as they are", t.Node)
 			}
 		}
 	}
@@ -114,7 +114,7 @@ func (k *keyRestore) openSource(ctx context.Context, name string) (_ *keySource,
 // openKept makes a dump of a set-aside item, which lasts only as an open file.
 func (k *keyRestore) openKept(ctx context.Context, name string) (in *input, err error) {
 	d := &keptDump{runner: k.runner, destination: filepath.Join(k.scratch, "dump.rdb")}
-	if d.item, err = k.keptItem(name); err != nil {
+	if d.item, err = findKeptItem(k.runner, name); err != nil {
 		return nil, err
 	}
 	form := d.item.Row["form"]
@@ -129,10 +129,10 @@ func (k *keyRestore) openKept(ctx context.Context, name string) (in *input, err 
 		return nil, err
 	}
 	in = &input{name: d.item.id()}
-	if in.file, err = k.openPlain(ctx, d.made, k.scratch); err != nil {
+	if in.file, err = k.files.openPlain(ctx, d.made, k.scratch); err != nil {
 		return nil, err
 	}
-	if err := k.checkInput(ctx, in); err != nil {
+	if err := k.files.checkInput(ctx, in); err != nil {
 		return nil, err
 	}
 	in.partial = in.partial || form == "tail"
@@ -146,14 +146,14 @@ func (k *keyRestore) openKept(ctx context.Context, name string) (in *input, err 
 func (k *keyRestore) eachSelected(ctx context.Context, visit func(*rdb.Item) error) error {
 	for _, d := range k.source.dumps {
 		wanted := func(db int, key []byte) bool {
-			if !k.selection.has(db, key) {
+			if !k.opts.selection.has(db, key) {
 				return false
 			}
 			later := k.source.moved[keyName{db, string(key)}]
 			return !d.hidden.Has(slot.Of(key)) && (later == nil || later == d)
 		}
 		x := rdb.Extraction{Kinds: k.scale.Kinds(), Wanted: wanted, Visit: visit}
-		if err := k.extract(ctx, d.file, d.partial, x); err != nil {
+		if err := k.files.extract(ctx, d.file, d.partial, x); err != nil {
 			return err
 		}
 	}

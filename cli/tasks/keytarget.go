@@ -42,7 +42,7 @@ func (k *keyRestore) findTargets(ctx context.Context, find shardFinder) error {
 		}
 		t := &keyTarget{Node: s.primary.Another(), slots: s.slots, before: s.primary.Info}
 		t.Patience = transferSilenceMax
-		k.own = append(k.own, t.Node)
+		k.dir.own = append(k.dir.own, t.Node)
 		limits, _ := t.Record("CONFIG", "GET", "proto-max-bulk-len", "client-query-buffer-limit") // It may be switched off.
 		t.payloadMax = cmp.Or(min(limits.Int("proto-max-bulk-len"), limits.Int("client-query-buffer-limit")), math.MaxInt64)
 		k.targets = append(k.targets, t)
@@ -63,7 +63,7 @@ func (k *keyRestore) findWatched(ctx context.Context) (shards []*shard, err erro
 	k.subject = within.String()
 	k.healthy = func() error {
 		for _, s := range shards {
-			switch f, err := k.survey(s.name); {
+			switch f, err := survey(k.dir, s.name, restorePolicy); {
 			case err != nil:
 				return err
 			case f.primary != s.primary:
@@ -74,7 +74,7 @@ func (k *keyRestore) findWatched(ctx context.Context) (shards []*shard, err erro
 	}
 	for _, s := range shards {
 		if !s.confirmed {
-			k.caveat("%s of %s, so a newer primary would undo the restore", noMajority, s.name)
+			k.ui.Caveat("%s of %s, so a newer primary would undo the restore", noMajority, s.name)
 		}
 	}
 	return shards, err
@@ -93,11 +93,11 @@ func (k *keyRestore) findOnlyShard(ctx context.Context, name string) ([]*shard, 
 }
 
 func (k *keyRestore) findInCluster(ctx context.Context, seed string) ([]*shard, error) {
-	c, err := k.findCluster(ctx, seed, true)
+	c, err := findCluster(ctx, k.runner, seed, true)
 	if err != nil {
 		return nil, err
 	}
-	k.Target = c.seed.Target // Set-aside items are looked up there.
+	k.shell.Target = c.seed.Target // Set-aside items are looked up there.
 	planned := c.shards
 	k.subject = "the cluster"
 	k.healthy = func() error { return c.keeps(planned) }
@@ -105,8 +105,8 @@ func (k *keyRestore) findInCluster(ctx context.Context, seed string) ([]*shard, 
 }
 
 func (k *keyRestore) findAlone(context.Context) ([]*shard, error) {
-	n := &remote.Node{Kind: "server", Target: k.Target}
-	k.own = append(k.own, n)
+	n := &remote.Node{Kind: "server", Target: k.shell.Target}
+	k.dir.own = append(k.dir.own, n)
 	switch err := n.Refresh(); {
 	case err != nil:
 		return nil, err

@@ -57,7 +57,7 @@ func isDenial(err error) bool { return strings.HasPrefix(remote.Refusal(err), "N
 
 func (r *runner) newLease(names ...string) *lease {
 	l := &lease{holder: r.holder, names: slices.Clone(names), checks: make(chan chan error), ended: make(chan struct{})}
-	for _, s := range r.presentSentinels() {
+	for _, s := range r.dir.presentSentinels() {
 		own := s.Another()
 		own.Patience = renewalMax
 		l.sentinels = append(l.sentinels, own)
@@ -69,14 +69,15 @@ func (r *runner) newLease(names ...string) *lease {
 // state that it will change. If the sentinels cannot grant leases, lock adds a caveat, and keeps trying in the
 // background.
 func (r *runner) lock(ctx context.Context, patience time.Duration, names ...string) error {
-	if r.dryRun {
+	if r.opts.dryRun {
 		return nil
 	}
 	l, began := r.newLease(names...), time.Now()
 	var last error
-	err := r.awaitWithin(ctx, patience, func() error {
+	err := r.wait.within(ctx, patience, func() error {
 		last = l.hold()
-		electing := strings.HasPrefix(remote.Refusal(last), "NOQUORUM") && time.Since(began) < min(briefTrouble, r.timeout/2)
+		electing := strings.HasPrefix(remote.Refusal(last), "NOQUORUM") &&
+			time.Since(began) < min(briefTrouble, r.wait.timeout/2)
 		if isDenial(last) || electing {
 			return last
 		}
@@ -86,7 +87,7 @@ func (r *runner) lock(ctx context.Context, patience time.Duration, names ...stri
 	go l.keep() // The goroutine ends in release, which waits for it.
 	if err == nil && last != nil {
 		cause, _, _ := strings.Cut(last.Error(), ", nothing was done")
-		r.caveat("there is no lease, so make sure that no other task runs (%s)", cause)
+		r.ui.Caveat("there is no lease, so make sure that no other task runs (%s)", cause)
 	}
 	return err
 }
@@ -213,7 +214,7 @@ func (l *lease) close() {
 }
 
 // recordBackup reports a completed backup to the sentinels, for their metric of the latest backup's age.
-func (r *runner) recordBackup(names []string, d *dump) {
+func recordBackup(r *runner, names []string, d *dump) {
 	l := r.newLease()
 	defer l.close()
 	var err error
@@ -221,6 +222,6 @@ func (r *runner) recordBackup(names []string, d *dump) {
 		err = cmp.Or(err, l.send(name, "BACKUP", l.holder, d.String()))
 	}
 	if err != nil && !errors.Is(err, errNoLeases) {
-		r.say("Note: the sentinels have not recorded this backup: %v", err)
+		r.ui.Say("Note: the sentinels have not recorded this backup: %v", err)
 	}
 }

@@ -46,7 +46,7 @@ func TestOnlyALostLeaseEndsATask(t *testing.T) {
 				return denied
 			})
 			r := quietRunner(t)
-			r.sentinels, r.timeout = []*remote.Node{sentinel}, time.Hour
+			r.dir.sentinels, r.wait.timeout = []*remote.Node{sentinel}, time.Hour
 			must(t, r.lock(t.Context(), settleMax, "mymaster"))
 			p := &plan{healthy: func() error { return nil }, result: func() string { return "" }}
 			for range 2 {

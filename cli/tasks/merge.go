@@ -32,15 +32,15 @@ type fetched struct {
 
 // fetchAll downloads a dump from each server to a scratch file in folder. It fetches several at once, since each may
 // wait for repl-diskless-sync-delay, and since that leaves slots less time to move.
-func (r *runner) fetchAll(ctx context.Context, servers []*remote.Node, folder string) ([]fetched, error) {
-	all, workers := make([]fetched, len(servers)), make([]*runner, len(servers))
+func (w *workspace) fetchAll(ctx context.Context, servers []*remote.Node, folder string) ([]fetched, error) {
+	all, workers := make([]fetched, len(servers)), make([]*workspace, len(servers))
 	for i, n := range servers {
-		file, err := r.scratchFile(folder)
+		file, err := w.scratchFile(folder)
 		if err != nil {
 			return nil, err
 		}
 		all[i].input = &input{name: "the dump of " + n.String(), file: file}
-		workers[i] = newRunner(Shell{Out: io.Discard}, r.settings)
+		workers[i] = &workspace{ui: w.ui.Quiet(), timeout: w.timeout}
 	}
 	var done atomic.Int64
 	turns := make(chan struct{}, fetchesAtOnce)
@@ -56,19 +56,16 @@ func (r *runner) fetchAll(ctx context.Context, servers []*remote.Node, folder st
 		}()
 	}
 	for done.Load() < int64(len(servers)) {
-		r.progress("waiting for %s", report.Count(int64(len(servers))-done.Load(), "dump"))
+		w.ui.Progress("waiting for %s", report.Count(int64(len(servers))-done.Load(), "dump"))
 		time.Sleep(pollEvery / 10)
-		for _, w := range workers {
-			r.metered.Add(w.metered.Swap(0))
-		}
 	}
 	return all, nil
 }
 
 // merge writes one dump with each part's keys in the slots that the part owns, and the functions of all parts. It fails
 // before writing anything unless the parts cover every slot exactly once.
-func (r *runner) merge(ctx context.Context, parts []fetched, to io.Writer) error {
-	b := &clusterBackup{runner: r}
+func (w *workspace) merge(ctx context.Context, parts []fetched, to io.Writer) error {
+	b := &clusterBackup{files: w}
 	for _, part := range parts {
 		d := &shardDump{input: part.input}
 		switch err := d.readMap(); {

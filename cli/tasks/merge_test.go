@@ -31,14 +31,14 @@ func TestMergeGoesByTheMapsInTheDumps(t *testing.T) {
 			head.Aux(rdb.AuxSlotMap, "1 s "+runs)
 			name := filepath.Join(folder, keys[0])
 			writeShardDump(t, name, envelope.None, mark, &head, keys...)
-			in, err := r.openInput(t.Context(), name, folder)
+			in, err := r.files.openInput(t.Context(), name, folder)
 			must(t, err)
 			return fetched{input: in}
 		}
 		file, err := os.Create(filepath.Join(folder, "merged"))
 		must(t, err)
 		defer file.Close()
-		err = r.merge(t.Context(), []fetched{part(1, c.low, "b", "c"), part(2, c.high, "a", "c")}, file)
+		err = r.files.merge(t.Context(), []fetched{part(1, c.low, "b", "c"), part(2, c.high, "a", "c")}, file)
 		if c.want == nil {
 			if !errors.Is(err, errMoved) {
 				t.Errorf("%s beside %s: %v", c.low, c.high, err)
@@ -47,8 +47,8 @@ func TestMergeGoesByTheMapsInTheDumps(t *testing.T) {
 		}
 		must(t, err)
 		merged, got := &input{file: file}, map[string]byte{}
-		must(t, r.checkInput(t.Context(), merged))
-		must(t, (&clusterBackup{runner: r}).walk(t.Context(), &shardDump{input: merged}, func(it *rdb.Item) error {
+		must(t, r.files.checkInput(t.Context(), merged))
+		must(t, (&clusterBackup{files: r.files}).walk(t.Context(), &shardDump{input: merged}, func(it *rdb.Item) error {
 			if it.Kind == rdb.ItemKey {
 				got[string(it.Key)] += byte(it.ExpireAt)
 			}

@@ -19,7 +19,7 @@ func (a *automation) checkReady(context.Context) (string, error) {
 	if err := checkServing(n); err != nil {
 		return "", err
 	}
-	all, err := a.askWitnesses(a.name)
+	all, err := askWitnesses(a.dir, a.name)
 	if notWatched(err) {
 		return "", err
 	}
@@ -58,7 +58,7 @@ func checkServing(n *remote.Node) error {
 
 // waitHealthy waits until the fleet could lose any one machine and, in a cluster, until every slot has an owner.
 func (a *automation) waitHealthy(ctx context.Context) (result string, err error) {
-	err = a.await(ctx, func() error {
+	err = a.wait.until(ctx, func() error {
 		within, all, err := a.byFleet()
 		if err != nil {
 			return err
@@ -82,7 +82,7 @@ func (a *automation) waitHealthy(ctx context.Context) (result string, err error)
 // servers and sentinels on the command line. A survey alone would pass a sentinel that has just started or been reset,
 // and knows hardly any.
 func (a *automation) checkWhole() error {
-	f, err := a.survey(a.name)
+	f, err := survey(a.dir, a.name, policy{})
 	switch {
 	case err != nil:
 		return err
@@ -95,7 +95,7 @@ func (a *automation) checkWhole() error {
 	case err != nil:
 		return err
 	}
-	return remote.Each(a.sentinels, a.checkKnowsAll)
+	return remote.Each(a.dir.sentinels, a.checkKnowsAll)
 }
 
 // errTooSmall returns the error for a working fleet that needs every one of its servers. Waiting cannot help if
@@ -104,7 +104,7 @@ func (a *automation) errTooSmall(f *fleet) error {
 	size := len(f.servers())
 	err := fmt.Errorf("%s is up with %s, but has none to spare: %s", f.name, report.Count(size, "server"),
 		f.record["failover-obstacle"])
-	if len(a.declared) == size && remote.Each(a.sentinels, a.checkKnowsAll) == nil {
+	if len(a.declared) == size && remote.Each(a.dir.sentinels, a.checkKnowsAll) == nil {
 		return retry.Final(err)
 	}
 	return err
@@ -127,7 +127,7 @@ func (a *automation) checkKnowsAll(s *remote.Node) error {
 			return fmt.Errorf("%s: %w", n, err)
 		}
 	}
-	return remote.Each(a.sentinels, func(peer *remote.Node) error {
+	return remote.Each(a.dir.sentinels, func(peer *remote.Node) error {
 		id, err := peer.Repeatable("SENTINEL", "MYID")
 		known := slices.ContainsFunc(v.peerRows, func(row sentinels.Row) bool { return reaches(row, id.Str) })
 		if err == nil && peer != s && !known {

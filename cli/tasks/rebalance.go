@@ -28,8 +28,8 @@ type reshaping struct {
 
 var errNoCluster = errors.New("the sentinels watch no strict cluster: begin one with shard adopt or shard add")
 
-func (r *runner) planRebalance(ctx context.Context, _ []string) (*plan, error) {
-	t, err := r.newReshaping(ctx, r.Group.Name(), "")
+func planRebalance(ctx context.Context, r *runner, _ []string) (*plan, error) {
+	t, err := newReshaping(ctx, r, r.dir.group.Name(), "")
 	if err != nil {
 		return nil, err
 	}
@@ -42,7 +42,7 @@ func (r *runner) planRebalance(ctx context.Context, _ []string) (*plan, error) {
 		return nil, err
 	}
 	if len(p.steps) == 0 {
-		return r.unchangedPlan(p, "the shards have equal shares"), nil
+		return unchangedPlan(r, p, "the shards have equal shares"), nil
 	}
 	p.add(t.finish, "wait until every slot map is on the disks of its shard")
 	p.result = func() string { return "The shards have equal shares: " + t.describeShares() + "." }
@@ -53,14 +53,14 @@ func (t *reshaping) finish(ctx context.Context) error {
 	if err := t.awaitRest(ctx); err != nil {
 		return err
 	}
-	t.awaitNoticed(ctx, t.cluster.shards...)
+	awaitNoticed(ctx, t.runner, t.cluster.shards...)
 	return nil
 }
 
 // newReshaping takes the task lease (which keeps other tasks out) on the cluster that contains the named shard, or on
 // the only cluster if name is "". It then waits until no slot is moving.
-func (r *runner) newReshaping(ctx context.Context, name, leaving string) (*reshaping, error) {
-	c, err := r.findStrictCluster(name)
+func newReshaping(ctx context.Context, r *runner, name, leaving string) (*reshaping, error) {
+	c, err := findStrictCluster(r.dir, name)
 	switch {
 	case notWatched(err):
 		return nil, fmt.Errorf("no primary is called %q", name)
@@ -72,7 +72,7 @@ func (r *runner) newReshaping(ctx context.Context, name, leaving string) (*resha
 		return nil, errNoCluster
 	}
 	t := &reshaping{runner: r, leaving: leaving, sizes: map[string]*slotSizes{}}
-	if t.cluster, err = r.lockCluster(ctx, c); err != nil {
+	if t.cluster, err = lockCluster(ctx, r, c); err != nil {
 		return nil, err
 	}
 	return t, t.awaitRest(ctx)
@@ -107,7 +107,7 @@ func (s *strictShard) describeSuperseded() string {
 // awaitRest waits until no slot is moving, and updates t.cluster. The shards are read one after the other, so it takes
 // two equal readings to prove that the slot maps are a consistent snapshot.
 func (t *reshaping) awaitRest(ctx context.Context) error {
-	return t.awaitWithin(ctx, t.cluster.failoverPatience(), func() error {
+	return t.wait.within(ctx, t.cluster.failoverPatience(), func() error {
 		before, err := t.readAtRest()
 		if err != nil {
 			return err
@@ -126,7 +126,7 @@ func (t *reshaping) awaitRest(ctx context.Context) error {
 }
 
 func (t *reshaping) readAtRest() (*strictCluster, error) {
-	c, err := t.clusterByID(t.cluster.id)
+	c, err := clusterByID(t.dir, t.cluster.id)
 	if err != nil {
 		return nil, err
 	}
@@ -192,7 +192,7 @@ func (t *reshaping) addMoves(p *plan, transfers []transfer) error {
 		if err := checkTransfer(source, target, tr.slots); err != nil {
 			return err
 		}
-		if err := checkModules(source.primary, t.answering([]*strictShard{target})); err != nil {
+		if err := checkModules(source.primary, t.dir.answering([]*strictShard{target})); err != nil {
 			return err
 		}
 		if t.sizes[tr.from] == nil {
@@ -201,7 +201,7 @@ func (t *reshaping) addMoves(p *plan, transfers []transfer) error {
 				return err
 			}
 			t.sizes[tr.from] = sizes
-			t.doubtAdopted(p, source, "From the first move on")
+			doubtAdopted(t.runner, p, source, "From the first move on")
 		}
 		bytes := t.sizes[tr.from].of(tr.slots)
 		incoming[tr.to] += bytes
@@ -238,11 +238,11 @@ func (t *reshaping) transfer(ctx context.Context, tr transfer) error {
 	for _, chunk := range t.sizes[tr.from].chunks(tr.slots) {
 		began := time.Now()
 		m := &chunkMove{runner: t.runner, from: tr.from, to: tr.to, slots: chunk}
-		if err := t.awaitWithin(ctx, t.cluster.failoverPatience(), m.advance); err != nil {
+		if err := t.wait.within(ctx, t.cluster.failoverPatience(), m.advance); err != nil {
 			return err
 		}
 		t.moved += chunk.Len()
-		t.say("      moved %s in %.1f s: %d of %d", describeSlots(chunk), time.Since(began).Seconds(), t.moved, t.total)
+		t.ui.Say("      moved %s in %.1f s: %d of %d", describeSlots(chunk), time.Since(began).Seconds(), t.moved, t.total)
 	}
 	return nil
 }

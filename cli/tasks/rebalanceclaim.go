@@ -37,7 +37,7 @@ func (t *reshaping) addClaims(p *plan, shares []share) error {
 	version := t.cluster.highestVersion() + claimLead
 	for i, s := range t.cluster.shards {
 		if claimed := shares[i].slots.Without(s.owned()); !claimed.Empty() {
-			p.add(func(ctx context.Context) error { return t.claim(ctx, s.name, claimed, version) },
+			p.add(func(ctx context.Context) error { return claimSlots(ctx, t.runner, s.name, claimed, version) },
 				"claim %s for %s", describeSlots(claimed), s.name)
 		}
 	}
@@ -67,10 +67,11 @@ func (c *strictCluster) highestVersion() (highest int64) {
 	return highest
 }
 
-// claim assigns slots to the named shard with SLOTMAP CLAIM, and waits until that ownership would survive a failover.
-func (r *runner) claim(ctx context.Context, name string, slots *slot.Set, version int64) error {
-	return r.settle(ctx, func() error {
-		s, err := r.servingShard(name)
+// claimSlots assigns slots to the named shard with SLOTMAP CLAIM, and waits until that ownership would survive a
+// failover.
+func claimSlots(ctx context.Context, r *runner, name string, slots *slot.Set, version int64) error {
+	return r.wait.settle(ctx, func() error {
+		s, err := servingShard(r.dir, name)
 		if err != nil {
 			return err
 		}

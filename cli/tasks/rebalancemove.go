@@ -35,11 +35,11 @@ type chunkMove struct {
 
 // advance takes the next step, and returns nil once the target owns the slots.
 func (m *chunkMove) advance() error {
-	source, err := m.servingShard(m.from)
+	source, err := servingShard(m.dir, m.from)
 	if err != nil {
 		return err
 	}
-	target, err := m.servingShard(m.to)
+	target, err := servingShard(m.dir, m.to)
 	if err != nil {
 		return err
 	}
@@ -96,7 +96,7 @@ func (m *chunkMove) noteFailure(source, target *strictShard, slots *slot.Set) er
 	if m.attempts == moveAttemptsMax {
 		return retry.Final(failure)
 	}
-	m.say("      %v", failure)
+	m.ui.Say("      %v", failure)
 	m.running = false
 	m.retryAt = time.Now().Add(movePauseFirst << (m.attempts - 1))
 	return retry.Busy(failure)

@@ -47,13 +47,13 @@ func (t *reshaping) checkRoom(p *plan, target *strictShard, bytes int64) error {
 	switch {
 	case limit == 0:
 	case bytes <= free:
-		t.checked("%s", room)
+		t.ui.Checked("%s", room)
 	case info["maxmemory_policy"] == "noeviction":
 		return fmt.Errorf("%s: raise maxmemory, or add a shard", room)
 	default:
 		p.doubt("%s, so it evicts keys or refuses the slots", room)
 	}
-	for _, n := range t.answering([]*strictShard{target}) {
+	for _, n := range t.dir.answering([]*strictShard{target}) {
 		disk, err := n.Repeatable("LOADRDB", spaceForData)
 		if err == nil && disk.Int != noLimit && disk.Int < bytes {
 			p.doubt("%s. A shard whose disks are full takes no writes", describeRoom(n.String(), disk.Int, bytes))

@@ -20,7 +20,7 @@ import (
 // clusterBackup holds the dumps of a cluster's primaries. It can redistribute their keys into new dumps for another
 // slot layout, copying each key's bytes unchanged.
 type clusterBackup struct {
-	*runner
+	files *workspace
 	// scratch is the folder for the new dumps.
 	scratch string
 	dumps   []*shardDump
@@ -56,7 +56,7 @@ func (b *clusterBackup) walk(ctx context.Context, d *shardDump, visit func(*rdb.
 		return err
 	}
 	defer func() { _ = st.Close() }() // The store is empty.
-	in := rdb.NewReader(&meter{r: b.runner, ctx: ctx, from: whole(d.file), verb: "sorted"}, rdb.ReadOptions{
+	in := rdb.NewReader(b.files.ui.Meter(ctx, whole(d.file), "sorted"), rdb.ReadOptions{
 		Relaxed: true, Kinds: st.Kinds(), AnyOpaque: true,
 		Pieces: func(rdb.Item) error { return nil },
 		Importing: func(job rdb.SlotImport) {
@@ -127,7 +127,7 @@ func (b *clusterBackup) inputFor(ctx context.Context, slots *slot.Set) (*input, 
 	if err := c.fill(ctx, sources); err != nil {
 		return nil, err
 	}
-	return in, b.checkInput(ctx, in)
+	return in, b.files.checkInput(ctx, in)
 }
 
 // inputsFor is like inputFor, for several sets of slots. If the backup is a single file, it is read only once for all
@@ -155,7 +155,7 @@ func (b *clusterBackup) inputsFor(ctx context.Context, shares []*slot.Set) (inpu
 		if err := c.out.End(); err != nil {
 			return nil, err
 		}
-		if err := b.checkInput(ctx, inputs[i]); err != nil {
+		if err := b.files.checkInput(ctx, inputs[i]); err != nil {
 			return nil, err
 		}
 	}
@@ -165,7 +165,7 @@ func (b *clusterBackup) inputsFor(ctx context.Context, shares []*slot.Set) (inpu
 // beginInput starts a new dump for slots in a scratch file.
 func (b *clusterBackup) beginInput(slots *slot.Set, sources []*shardDump) (in *input, c *cut, err error) {
 	in = &input{name: "the new cut of " + sources[0].name}
-	if in.file, err = b.scratchFile(b.scratch); err != nil {
+	if in.file, err = b.files.scratchFile(b.scratch); err != nil {
 		return nil, nil, err
 	}
 	c, err = b.beginCut(in.file, slots, sources)

@@ -39,7 +39,7 @@ func TestRecutTakesEachKeyOnce(t *testing.T) {
 	importing.SlotImport(rdb.SlotImport{Name: strings.Repeat("1", 40), Ranges: []slot.Range{{First: 7365, Last: 7365}}})
 	writeShardDump(t, layout[0].file(folder, "valkey"), envelope.LZ4, 1, &rdb.Draft{}, "b", "c")
 	writeShardDump(t, layout[1].file(folder, "redis"), envelope.None, 2, &importing, "a", "b", "c", "{c}deleted", "d")
-	b, err := quietRunner(t).openClusterBackup(t.Context(), folder, folder)
+	b, err := quietRunner(t).files.openClusterBackup(t.Context(), folder, folder)
 	must(t, err)
 	for slots, want := range map[slot.Range]map[string]byte{
 		{First: 0, Last: 16383}:    {"a": 2, "b": 2, "c": 1, "d": 2},

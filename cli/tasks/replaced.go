@@ -24,8 +24,8 @@ func (s *restore) nameReplaced(restored, extension string) error {
 	if s.scratch == "/dev" || s.scratch == "/dev/fd" || s.scratch == "/proc/self/fd" {
 		s.scratch = "."
 	}
-	if s.noSave {
-		if s.saveTo != "" {
+	if s.opts.noSave {
+		if s.opts.saveTo != "" {
 			return errSaveAndNot
 		}
 		if checkWritable(s.scratch) != nil {
@@ -33,7 +33,7 @@ func (s *restore) nameReplaced(restored, extension string) error {
 		}
 		return nil
 	}
-	name := cmp.Or(s.saveTo, filepath.Join(s.scratch, time.Now().Format("replaced-20060102-150405")+extension))
+	name := cmp.Or(s.opts.saveTo, filepath.Join(s.scratch, time.Now().Format("replaced-20060102-150405")+extension))
 	name, err := checkDestination(filepath.Clean(name))
 	if err != nil {
 		return fmt.Errorf("%w: give a new name for the replaced data with --save-to, or drop it with --no-save", err)
@@ -50,18 +50,18 @@ func (s *restore) nameReplaced(restored, extension string) error {
 // stopped. copies is how many copies of the data exist at once while it is saved.
 func (s *restore) checkOwnDisk(ctx context.Context, copies int64) error {
 	free, _, known := vfs.Space(vfs.OS{}, s.scratch)
-	if s.noSave || !known {
+	if s.opts.noSave || !known {
 		return nil
 	}
 	var needed int64
 	for _, u := range s.uploads {
-		needed += copies * s.dumpSize(ctx, u.fleet)(u.fleet.primary, free/copies/int64(len(s.uploads)))
+		needed += copies * dumpSize(ctx, s.runner, u.fleet)(u.fleet.primary, free/copies/int64(len(s.uploads)))
 	}
 	room := describeRoom("the folder of "+s.replaced, free, needed)
 	if free < needed {
 		return fmt.Errorf("%s: make room, name another with --save-to, or drop the replaced data with --no-save", room)
 	}
-	s.checked("%s", room)
+	s.ui.Checked("%s", room)
 	return nil
 }
 
@@ -87,7 +87,7 @@ func (s *restore) saveBy(ctx context.Context, copyAll func(context.Context) erro
 			s.saved = err == nil
 			return err
 		case <-time.After(tendEvery):
-			if err := s.beat(noCopy); err != nil {
+			if err := s.wait.beat(noCopy); err != nil {
 				cancel()
 				return cmp.Or(err, <-done) // Prefer err: the error of the cancelled save only says that it was cancelled.
 			}

@@ -28,6 +28,8 @@ const (
 	electionMax = 10 * time.Second
 )
 
+var restorePolicy = policy{majoritySuffices: true, needsNoFailover: true}
+
 // restore is the state of the restore task. Each step completes on all primaries before the next begins, so that a
 // cluster's data changes only once every shard has its file.
 type restore struct {
@@ -55,15 +57,18 @@ type restore struct {
 	committed bool
 }
 
-func (r *runner) planRestore(ctx context.Context, args []string) (*plan, error) {
-	if r.Group == nil {
-		return r.planKeyRestore(ctx, args[0], (*keyRestore).findAlone)
+func planRestore(ctx context.Context, r *runner, args []string) (*plan, error) {
+	if r.dir.seed != "" {
+		return planClusterRestore(ctx, r, args)
 	}
-	if r.restoresKeys() {
-		return r.planKeyRestore(ctx, args[0], (*keyRestore).findWatched)
+	if r.dir.group == nil {
+		return planKeyRestore(ctx, r, args[0], (*keyRestore).findAlone)
+	}
+	if r.opts.restoresKeys() {
+		return planKeyRestore(ctx, r, args[0], (*keyRestore).findWatched)
 	}
 	s, name := &restore{runner: r}, args[0]
-	if err := r.checkAnswerable(name); err != nil {
+	if err := checkAnswerable(r, name); err != nil {
 		return nil, err
 	}
 	if exists(filepath.Join(name, layoutFile)) {
@@ -72,7 +77,7 @@ func (r *runner) planRestore(ctx context.Context, args []string) (*plan, error) 
 	if err := s.nameReplaced(name, ".rdb"); err != nil {
 		return nil, err
 	}
-	in, err := r.openWhole(ctx, name, s.scratch)
+	in, err := r.files.openWhole(ctx, name, s.scratch)
 	if err != nil {
 		return nil, err
 	}
@@ -83,7 +88,7 @@ func (r *runner) planRestore(ctx context.Context, args []string) (*plan, error) 
 	if within.cluster == nil {
 		return s.planFleet(ctx, within.names[0], in)
 	}
-	b, err := r.backupOf(ctx, in, s.scratch)
+	b, err := r.files.backupOf(ctx, in, s.scratch)
 	if err != nil {
 		return nil, err
 	}
@@ -102,7 +107,7 @@ func (s *restore) planFolder(ctx context.Context, folder string) (*plan, error) 
 	if within.cluster == nil {
 		return nil, fmt.Errorf("%s is a folder with the backup of a cluster, but %s is no cluster", folder, within)
 	}
-	b, err := s.openClusterBackup(ctx, folder, s.scratch)
+	b, err := s.files.openClusterBackup(ctx, folder, s.scratch)
 	if err != nil {
 		return nil, err
 	}
@@ -142,8 +147,8 @@ func (s *restore) doubtMajority(p *plan) {
 // replaced data.
 func (s *restore) plan(subject string, save func(context.Context) error) *plan {
 	p := &plan{abort: s.abort, result: s.result}
-	s.heartbeat = s.tend
-	if s.Narrowed {
+	s.wait.heartbeat = s.tend
+	if s.shell.Narrowed {
 		p.note("-n and --pattern have no effect, and ALL data is replaced: --database and --keys restore a part")
 	}
 	keys, way := int64(0), ""
@@ -174,7 +179,7 @@ func (s *restore) plan(subject string, save func(context.Context) error) *plan {
 		release += ", and resume failovers"
 	}
 	p.question = fmt.Sprintf("Replace all data of %s (%s)%s?", subject, report.Count(keys, "key"), way)
-	if s.noSave {
+	if s.opts.noSave {
 		p.add(s.holdWrites, "refuse writes")
 		p.note("the present data (%s) is not saved, and no server sets it aside", report.Count(keys, "key"))
 		p.question = strings.TrimSuffix(p.question, "?") + ", without saving it?"
@@ -185,7 +190,7 @@ func (s *restore) plan(subject string, save func(context.Context) error) *plan {
 	p.addRecovery(s.onAll((*upload).awaitCopies), "wait until the replicas and the primary's files have it")
 	p.addRecovery(s.release, release)
 	p.add(s.onAll((*upload).saveOnReplicas), "have the replicas write their files")
-	s.noteAbsent(p, "it takes a full sync when it returns")
+	s.dir.noteAbsent(p, "it takes a full sync when it returns")
 	return p
 }
 
@@ -204,7 +209,7 @@ func (s *restore) onAll(do func(*upload, context.Context) error) func(context.Co
 // guard keeps checking that clients can write, except while the task itself makes the primaries refuse writes. An OOM
 // error after LOADRDB COMMIT is accepted, since a dump that fills maxmemory has still been restored correctly.
 func (s *restore) guard(subject string, check func() error) {
-	s.guardWrites(subject, func() error {
+	s.wait.guardWrites(subject, func() error {
 		if s.hold != nil {
 			return nil
 		}
@@ -223,30 +228,29 @@ func (s *restore) guard(subject string, check func() error) {
 
 // lockData determines which primaries the task restores, and takes the task lease on them, which keeps other tasks out.
 func (s *restore) lockData(ctx context.Context) (scope, error) {
-	within, err := s.wholeScope(ctx)
+	within, err := wholeScope(ctx, s.runner)
 	if err != nil {
 		return within, err
 	}
-	_ = s.awaitWithin(ctx, electionMax, func() error { // If no majority appears, the plan warns of that.
-		if v, err := s.latestView(within.names[0]); err != nil || v.confirmed {
+	_ = s.wait.within(ctx, electionMax, func() error { // If no majority appears, the plan warns of that.
+		if v, err := s.dir.latestView(within.names[0]); err != nil || v.confirmed {
 			return err
 		}
 		return errors.New(noMajority)
 	})
-	return s.lockScope(ctx, settleMax, within)
+	return lockScope(ctx, s.runner, settleMax, within)
 }
 
 func (s *restore) findFleet(ctx context.Context, name string) (*fleet, error) {
-	if err := s.leaveOutSilent(name); err != nil {
+	if err := s.dir.leaveOutSilent(name); err != nil {
 		return nil, err
 	}
-	f, err := s.locate(name)
+	f, err := s.dir.locate(name)
 	if err != nil {
 		return nil, err
 	}
-	s.leaveOutUnlinked(ctx, f)
-	s.needsNoFailover = true
-	return s.settled(ctx, name)
+	leaveOutUnlinked(ctx, s.runner, f)
+	return settled(ctx, s.runner, name, restorePolicy)
 }
 
 func (s *restore) preparePause(f *fleet) error {
@@ -256,7 +260,7 @@ func (s *restore) preparePause(f *fleet) error {
 	if f.confirmed {
 		s.pauses = append(s.pauses, f.name)
 	}
-	return s.anySentinel(func(n *remote.Node) error {
+	return s.dir.anySentinel(func(n *remote.Node) error {
 		known, err := n.Knows("sentinel|pause")
 		if err == nil && !known {
 			return fmt.Errorf("%s has no SENTINEL PAUSE, like Valkey's sentinel: upgrade it, or restore by hand", n)
@@ -268,7 +272,7 @@ func (s *restore) preparePause(f *fleet) error {
 // keepsPrimary is the restore's health check for a fleet under sentinels. It fails, with no retry, if the primary
 // changes while an upload is open, but accepts a change before or after.
 func (s *restore) keepsPrimary(u *upload) error {
-	f, err := s.unchanged(u.fleet)
+	f, err := unchanged(s.dir, u.fleet, restorePolicy)
 	switch {
 	case err != nil:
 		return err
@@ -306,7 +310,7 @@ func (s *restore) pause(context.Context) error {
 	err := s.askForPause()
 	if client.OlderMembers.In(remote.Refusal(err)) {
 		s.pausedAt = time.Time{}
-		s.say("Note: failovers are not paused: %v", err)
+		s.ui.Say("Note: failovers are not paused: %v", err)
 		return nil
 	}
 	return err
@@ -322,7 +326,7 @@ func (s *restore) askForPause() error {
 func (s *restore) orderForPauses(subcommand string, args ...string) (first error) {
 	for _, name := range s.pauses {
 		command := append([]string{"SENTINEL", subcommand, name}, args...)
-		first = cmp.Or(first, s.anySentinel(func(n *remote.Node) error { return n.Order(command...) }))
+		first = cmp.Or(first, s.dir.anySentinel(func(n *remote.Node) error { return n.Order(command...) }))
 	}
 	return first
 }

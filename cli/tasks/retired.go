@@ -23,7 +23,7 @@ func (a *automation) forgetRetired(ctx context.Context) (string, error) {
 		return "", errors.New("--servers must list the servers that stay")
 	}
 	var all []*automation
-	if err := a.settle(ctx, func() (err error) {
+	if err := a.wait.settle(ctx, func() (err error) {
 		_, all, err = a.byFleet()
 		return err
 	}); err != nil {
@@ -49,7 +49,7 @@ func (a *automation) forgetRetired(ctx context.Context) (string, error) {
 	switch list := strings.Join(slices.Compact(forgotten), ", "); {
 	case list == "":
 		return nothingToDo("the sentinels know no retired server or sentinel"), nil
-	case a.dryRun:
+	case a.opts.dryRun:
 		return "Dry run: the sentinels would forget " + list + ".", nil
 	default:
 		return "The sentinels have forgotten " + list + ".", nil
@@ -58,9 +58,9 @@ func (a *automation) forgetRetired(ctx context.Context) (string, error) {
 
 // forgetAtSentinels makes each sentinel forget the retired instances of one primary, and returns their addresses.
 func (a *automation) forgetAtSentinels(ctx context.Context) (forgotten []string, err error) {
-	for _, s := range a.sentinels {
+	for _, s := range a.dir.sentinels {
 		var gone []sentinels.Row
-		if err := a.await(ctx, func() (err error) {
+		if err := a.wait.until(ctx, func() (err error) {
 			gone, err = a.retiredAt(s)
 			return err
 		}); err != nil {
@@ -69,13 +69,13 @@ func (a *automation) forgetAtSentinels(ctx context.Context) (forgotten []string,
 		for _, row := range gone {
 			forgotten = append(forgotten, row.Addr())
 		}
-		if len(gone) == 0 || a.dryRun {
+		if len(gone) == 0 || a.opts.dryRun {
 			continue
 		}
-		if err := a.await(ctx, func() error { return a.forget(s, gone) }); err != nil {
+		if err := a.wait.until(ctx, func() error { return a.forget(s, gone) }); err != nil {
 			return nil, err
 		}
-		if err := a.await(ctx, func() error { return a.checkKnowsAll(s) }); err != nil {
+		if err := a.wait.until(ctx, func() error { return a.checkKnowsAll(s) }); err != nil {
 			return nil, err
 		}
 	}
@@ -100,7 +100,7 @@ func (a *automation) retiredAt(s *remote.Node) ([]sentinels.Row, error) {
 	if err := a.checkKnowsAll(s); err != nil {
 		return nil, err
 	}
-	primary := a.server(v.record)
+	primary := a.dir.server(v.record)
 	if err := primary.Refresh(); err != nil {
 		return nil, err
 	}

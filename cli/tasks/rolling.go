@@ -45,8 +45,11 @@ type rolling struct {
 var errNoCommand = errors.New("--exec needs a command with {host} in it, such as " +
 	"'ssh {host} systemctl restart valkey-server'")
 
-func (r *runner) planRolling(ctx context.Context, _ []string) (*plan, error) {
-	if !strings.Contains(r.command, hostMark) {
+func planRolling(ctx context.Context, r *runner, _ []string) (*plan, error) {
+	if r.dir.seed != "" {
+		return planClusterRolling(ctx, r)
+	}
+	if !strings.Contains(r.opts.command, hostMark) {
 		return nil, errNoCommand
 	}
 	t := &rolling{runner: r}
@@ -57,16 +60,16 @@ func (r *runner) planRolling(ctx context.Context, _ []string) (*plan, error) {
 	if all, err = t.withoutSkipped(all); err != nil {
 		return nil, err
 	}
-	if err := r.settle(ctx, t.healthy); err != nil {
+	if err := r.wait.settle(ctx, t.healthy); err != nil {
 		return nil, err
 	}
-	if err := remote.Each(r.sentinels, checkCoordinated); err != nil {
+	if err := remote.Each(r.dir.sentinels, checkCoordinated); err != nil {
 		return nil, err
 	}
 	slices.SortStableFunc(all, func(a, b *machine) int { return len(t.ledFrom(a)) - len(t.ledFrom(b)) })
 	t.left = slices.Clone(all)
 	p := &plan{
-		title:   fmt.Sprintf("Run %q for %s, one at a time", r.command, report.Count(len(all), "machine")),
+		title:   fmt.Sprintf("Run %q for %s, one at a time", r.opts.command, report.Count(len(all), "machine")),
 		healthy: t.healthy, abort: t.abort,
 		result: func() string { return "All machines are done, and the fleet is healthy." },
 	}
@@ -90,7 +93,7 @@ func (r *runner) planRolling(ctx context.Context, _ []string) (*plan, error) {
 	}
 	t.addHomecoming(p)
 	if len(t.seen()) > 0 {
-		t.guardWrites("the fleet", func() error { return checkWritesOf(t.seen()) })
+		t.wait.guardWrites("the fleet", func() error { return checkWritesOf(t.seen()) })
 	}
 	return p, t.checkDisks(ctx, p, t.seen())
 }
@@ -98,11 +101,11 @@ func (r *runner) planRolling(ctx context.Context, _ []string) (*plan, error) {
 // findMachines returns the machines of the chosen primaries. It puts those fleets into t.fleets, and also any other
 // fleet with a server on one of the machines.
 func (t *rolling) findMachines(ctx context.Context) (all machines, err error) {
-	chosen, err := t.chosenWithShards(ctx)
+	chosen, err := chosenWithShards(ctx, t.runner)
 	if err != nil {
 		return nil, err
 	}
-	watched, err := t.watched()
+	watched, err := t.dir.watched()
 	if err != nil {
 		return nil, err
 	}
@@ -114,22 +117,22 @@ func (t *rolling) findMachines(ctx context.Context) (all machines, err error) {
 		return nil, err
 	}
 	for _, name := range chosen {
-		f, err := t.settledBy(ctx, name, t.look)
+		f, err := settledBy(ctx, t.runner, name, t.look)
 		if err != nil {
 			return nil, err
 		}
-		if err := all.add(ctx, f, t.sentinels); err != nil {
+		if err := all.add(ctx, f, t.dir.sentinels); err != nil {
 			return nil, err
 		}
 		t.fleets = append(t.fleets, f)
 	}
 	for _, name := range slices.DeleteFunc(watched, func(name string) bool { return slices.Contains(chosen, name) }) {
-		f, err := t.locate(name)
+		f, err := t.dir.locate(name)
 		if err != nil {
 			return nil, err
 		}
 		wider := slices.Clone(all)
-		if err := wider.add(ctx, f, t.sentinels); err != nil {
+		if err := wider.add(ctx, f, t.dir.sentinels); err != nil {
 			return nil, err
 		}
 		if slices.ContainsFunc(f.servers(), all.hold) {
@@ -141,7 +144,7 @@ func (t *rolling) findMachines(ctx context.Context) (all machines, err error) {
 
 func (t *rolling) withoutSkipped(all machines) (machines, error) {
 	left := slices.Clone(all)
-	for host := range strings.FieldsFuncSeq(t.skip, func(c rune) bool { return c == ',' || c == ' ' }) {
+	for host := range strings.FieldsFuncSeq(t.opts.skip, func(c rune) bool { return c == ',' || c == ' ' }) {
 		is := func(m *machine) bool { return slices.Contains(m.aliases, host) }
 		if !slices.ContainsFunc(all, is) {
 			return nil, fmt.Errorf("--skip names %s, which is no machine of the fleet", host)
@@ -268,22 +271,22 @@ func (t *rolling) handOver(ctx context.Context, name string, m *machine) error {
 	}
 	t.prepareHandBack(f)
 	// Retry, since a sentinel refuses until it has seen a restarted replica resume replication.
-	if err := t.settle(ctx, func() error {
-		if now, err := t.locate(name); err != nil || now.primary != f.primary {
+	if err := t.wait.settle(ctx, func() error {
+		if now, err := t.dir.locate(name); err != nil || now.primary != f.primary {
 			return err
 		}
 		return t.orderFailover(f, m)
 	}); err != nil {
 		return err
 	}
-	if err := t.await(ctx, t.healthy); err != nil {
+	if err := t.wait.until(ctx, t.healthy); err != nil {
 		return err
 	}
 	if m.holds(current().primary) {
 		return fmt.Errorf("the failover was given up, and %s is still the primary: see SENTINEL HISTORY %s",
 			current().primary, name)
 	}
-	t.say("      the primary is %s", current().primary.Target.Address())
+	t.ui.Say("      the primary is %s", current().primary.Target.Address())
 	return nil
 }
 
@@ -298,7 +301,7 @@ func (t *rolling) orderFailover(f *fleet, from *machine) error {
 		}
 		return err
 	}
-	for _, s := range t.sentinels {
+	for _, s := range t.dir.sentinels {
 		status, _ := s.Record("SENTINEL", "QUORUM", "STATUS") // Valkey's sentinels refuse this.
 		if _, err := local(s, "MASTER", f.name); err != nil || status["in-contact"] != "yes" {
 			continue
@@ -313,26 +316,26 @@ func (t *rolling) orderFailover(f *fleet, from *machine) error {
 		}
 		return order(s)
 	}
-	return t.anySentinel(order)
+	return t.dir.anySentinel(order)
 }
 
 func (t *rolling) visit(ctx context.Context, m *machine) error {
 	for _, f := range t.ledFrom(m) { // A primary may have moved here since the plan was made.
-		t.say("      handing %s over first", f.name)
+		t.ui.Say("      handing %s over first", f.name)
 		if err := t.handOver(ctx, f.name, m); err != nil {
 			return err
 		}
 	}
-	if err := t.restart(ctx, m, t.command, m.host); err != nil {
+	if err := t.restart(ctx, m, t.opts.command, m.host); err != nil {
 		return err
 	}
-	return t.await(ctx, t.healthy)
+	return t.wait.until(ctx, t.healthy)
 }
 
 // restart runs the command for a machine, and gives its servers a moment to go down.
 func (t *rolling) restart(ctx context.Context, m *machine, command, host string) error {
 	// Check first that writes succeed: a hand-over can be undone only until the former primary is stopped.
-	if err := t.awaitWrites(ctx); err != nil {
+	if err := t.wait.forWrites(ctx); err != nil {
 		return err
 	}
 	t.handBacks = nil
@@ -344,7 +347,7 @@ func (t *rolling) restart(ctx context.Context, m *machine, command, host string)
 	t.left = slices.DeleteFunc(t.left, func(o *machine) bool { return o == m })
 	for end := time.Now().Add(restartMax); runIDs(m) == before && ctx.Err() == nil; time.Sleep(pollEvery) {
 		if time.Now().After(end) {
-			t.say("      no server on %s was seen to restart", m.host)
+			t.ui.Say("      no server on %s was seen to restart", m.host)
 			break
 		}
 	}
@@ -368,17 +371,17 @@ func (t *rolling) runCommand(interrupted context.Context, command, host string) 
 	if interrupted.Err() != nil {
 		return report.ErrInterrupted
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(interrupted), t.timeout)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(interrupted), t.wait.timeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "/bin/sh", "-c", withHostAsArgument(command), "sh", host)
-	cmd.Stdin = t.In
-	cmd.Stdout = t.Out
-	cmd.Stderr = t.Errs
+	cmd.Stdin = t.ui.In
+	cmd.Stdout = t.ui.Out
+	cmd.Stderr = t.ui.Errs
 	cmd.Env = append(cmd.Environ(), holderVariable+"="+t.holder)
 	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(syscall.SIGTERM) }, remote.AnswerMax
 	switch err := cmd.Run(); {
 	case ctx.Err() != nil:
-		return fmt.Errorf("the command has not ended within %s; what it has started may still run", t.timeout)
+		return fmt.Errorf("the command has not ended within %s; what it has started may still run", t.wait.timeout)
 	case err != nil:
 		return fmt.Errorf("the command has failed: %w", err)
 	}
@@ -388,7 +391,7 @@ func (t *rolling) runCommand(interrupted context.Context, command, host string) 
 func (t *rolling) abort() string {
 	for _, handBack := range t.handBacks {
 		if err := handBack(); err != nil {
-			t.say("Note: the former primary has not taken over again: %v", err)
+			t.ui.Say("Note: the former primary has not taken over again: %v", err)
 		}
 	}
 	if len(t.done) == 0 {

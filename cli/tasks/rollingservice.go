@@ -17,7 +17,7 @@ func (t *rolling) seen() []*fleet {
 // full sync. It neither fails nor asks, since most restarts need no dump, and the command may be what frees the space.
 func (t *rolling) checkDisks(ctx context.Context, p *plan, fleets []*fleet) error {
 	for _, f := range fleets {
-		short, err := t.shortDisks(f.servers(), spaceForData, t.dumpSize(ctx, f))
+		short, err := shortDisks(t.runner, f.servers(), spaceForData, dumpSize(ctx, t.runner, f))
 		if err != nil {
 			return err
 		}
@@ -36,21 +36,21 @@ func (t *rolling) prepareHandBack(f *fleet) {
 // orderReturn requests a coordinated failover back to f.primary, the server that was the primary when f was read.
 func (t *rolling) orderReturn(f *fleet) error {
 	former := f.primary.Target
-	return t.anySentinel(func(s *remote.Node) error {
+	return t.dir.anySentinel(func(s *remote.Node) error {
 		_, err := s.Do("SENTINEL", "FAILOVER", f.name, "COORDINATED", "TO", former.Host, strconv.Itoa(former.Port))
 		return err
 	})
 }
 
 func (t *rolling) addHandBack(f *fleet, key string, order func() error) {
-	if t.service == nil || slices.Contains(t.unseen, f.name) {
+	if t.wait.service == nil || slices.Contains(t.unseen, f.name) {
 		return
 	}
 	t.handBacks = append(t.handBacks, func() error {
 		if leads, _ := tryWrite(f.primary, key); leads || f.checkWrites(key) == nil {
 			return nil
 		}
-		t.say("      handing back to %s", f.primary.Target.Address())
+		t.ui.Say("      handing back to %s", f.primary.Target.Address())
 		return order()
 	})
 }

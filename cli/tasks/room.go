@@ -27,7 +27,7 @@ type need func(server *remote.Node, free int64) int64
 
 // shortDisks returns a line for each server whose free disk space is less than it needs, so that the operator can fix
 // all at once. The other servers get a "Checked:" line in the plan. step is spaceForData or spaceForAny.
-func (r *runner) shortDisks(servers []*remote.Node, step string, needs need) (lines string, err error) {
+func shortDisks(r *runner, servers []*remote.Node, step string, needs need) (lines string, err error) {
 	var untold []*remote.Node
 	for _, n := range servers {
 		free, err := n.Repeatable("LOADRDB", step)
@@ -44,11 +44,11 @@ func (r *runner) shortDisks(servers []*remote.Node, step string, needs need) (li
 		if free.Int < needed {
 			lines += "\n  " + describeRoom(n.String(), free.Int, needed)
 		} else {
-			r.checked("%s", describeRoom(n.String(), free.Int, needed))
+			r.ui.Checked("%s", describeRoom(n.String(), free.Int, needed))
 		}
 	}
 	if len(untold) > 0 {
-		r.caveat("the free disk space of %s could not be checked", remote.Addresses(untold))
+		r.ui.Caveat("the free disk space of %s could not be checked", remote.Addresses(untold))
 	}
 	return lines, nil
 }
@@ -68,7 +68,7 @@ func (c *byteCounter) Write(b []byte) (int, error) {
 // dumpSize returns a function that estimates the disk space for one dump of f's data. It uses used_memory as an upper
 // bound, which usually fits the free space. A dump is often much smaller, so if the bound does not fit, it fetches a
 // dump to measure its size.
-func (r *runner) dumpSize(ctx context.Context, f *fleet) need {
+func dumpSize(ctx context.Context, r *runner, f *fleet) need {
 	source := f.primary
 	if i := slices.IndexFunc(f.replicas, isLinked); i >= 0 {
 		source = f.replicas[i]
@@ -76,7 +76,7 @@ func (r *runner) dumpSize(ctx context.Context, f *fleet) need {
 	bound := source.Info.Int("used_memory")
 	measure := sync.OnceValue(func() int64 {
 		var count byteCounter
-		if r.fetch(ctx, source, &count) != nil {
+		if r.files.fetch(ctx, source, &count) != nil {
 			return source.Info.Int("used_memory_dataset")
 		}
 		return int64(count)

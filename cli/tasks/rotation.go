@@ -22,10 +22,9 @@ type rotation struct {
 	hasOld bool
 }
 
-func (r *runner) planRotation(ctx context.Context, _ []string) (*plan, error) {
+func planRotation(ctx context.Context, r *runner, _ []string) (*plan, error) {
 	t := &rotation{runner: r}
-	r.changesLinks = true
-	forServers, forSentinels, err := r.newPasswords()
+	forServers, forSentinels, err := newPasswords(r)
 	if err != nil {
 		return nil, err
 	}
@@ -33,10 +32,10 @@ func (r *runner) planRotation(ctx context.Context, _ []string) (*plan, error) {
 	if err := t.findFleets(ctx); err != nil {
 		return nil, err
 	}
-	if forSentinels == "" && r.SharedPassword && r.user == "" && r.sentinels[0].LoggedIn {
+	if forSentinels == "" && r.shell.SharedPassword && r.opts.user == "" && r.dir.sentinels[0].LoggedIn {
 		// The sentinels' shared password changes too, but only if the rotation includes every primary that they watch.
 		// Otherwise the clients of the other primaries would still need the old one.
-		if watched, err := r.watched(); err == nil && len(watched) == len(t.fleets) {
+		if watched, err := r.dir.watched(); err == nil && len(watched) == len(t.fleets) {
 			forSentinels = forServers
 		}
 	}
@@ -50,27 +49,27 @@ func (r *runner) planRotation(ctx context.Context, _ []string) (*plan, error) {
 		if err := t.planSentinels(forSentinels); err != nil {
 			return nil, err
 		}
-	} else if r.sentinels[0].LoggedIn && r.user == "" {
+	} else if r.dir.sentinels[0].LoggedIn && r.opts.user == "" {
 		t.plan.note("the sentinels' own password stays; VALKEYCLI_NEW_SENTINEL_AUTH changes it")
 	}
 	t.plan.add(t.reconnect, "log in everywhere again")
-	t.guardWrites("the fleet", func() error { return checkWritesOf(t.fleets) })
+	t.wait.guardWrites("the fleet", func() error { return checkWritesOf(t.fleets) })
 	return t.plan, nil
 }
 
 // expect makes the task's own connections try the new passwords too, as an earlier run may have removed the old ones.
 func (t *rotation) expect(forServers, forSentinels string) {
-	if t.SharedPassword {
+	if t.shell.SharedPassword {
 		forSentinels = cmp.Or(forSentinels, forServers)
 	}
-	t.sparePassword = forServers
-	for _, s := range t.sentinels {
+	t.dir.sparePassword = forServers
+	for _, s := range t.dir.sentinels {
 		s.Spare = forSentinels
 	}
 }
 
 func (t *rotation) findFleets(ctx context.Context) error {
-	names, err := t.chosenWithShards(ctx)
+	names, err := chosenWithShards(ctx, t.runner)
 	if err != nil {
 		return err
 	}
@@ -78,7 +77,7 @@ func (t *rotation) findFleets(ctx context.Context) error {
 		return err
 	}
 	var listed []string
-	if err := remote.Each(t.sentinels, func(s *remote.Node) error {
+	if err := remote.Each(t.dir.sentinels, func(s *remote.Node) error {
 		id, err := s.Repeatable("SENTINEL", "MYID")
 		if err != nil && s.Suspect {
 			return fmt.Errorf("%w\nA machine that misses the new password would be locked out. Start it; if it is gone "+
@@ -90,7 +89,7 @@ func (t *rotation) findFleets(ctx context.Context) error {
 		return err
 	}
 	for _, name := range names {
-		f, err := t.settled(ctx, name)
+		f, err := settled(ctx, t.runner, name, policy{changesLinks: true})
 		if err != nil {
 			return err
 		}
@@ -108,7 +107,7 @@ func (t *rotation) findFleets(ctx context.Context) error {
 
 func (t *rotation) healthy() error {
 	for _, f := range t.fleets {
-		if _, err := t.unchanged(f); err != nil {
+		if _, err := unchanged(t.dir, f, policy{changesLinks: true}); err != nil {
 			return err
 		}
 	}
@@ -122,11 +121,11 @@ func (t *rotation) planAccount(a *account, switches ...step) {
 	t.hasOld = t.hasOld || a.others > 0
 	p.add(func(context.Context) error { return remote.Each(a.nodes, saveUsers) },
 		"check that the %s can write their files: %s", a.where, remote.Addresses(a.nodes))
-	if !t.finish {
+	if !t.opts.finish {
 		p.add(a.addPassword, "add the new password to the user %s on the %s", a.name, a.where)
 	}
 	p.steps = append(p.steps, switches...)
-	if !t.finish {
+	if !t.opts.finish {
 		return
 	}
 	p.add(a.removeOthers, "remove %s from the user %s on the %s", report.Count(a.others, "other password"), a.name,
@@ -146,7 +145,7 @@ func (t *rotation) planServers(password string) error {
 			}
 		}
 	}
-	a, err := t.newAccount("servers", servers, password)
+	a, err := newAccount(t.runner, "servers", servers, password)
 	if err != nil {
 		return err
 	}
@@ -181,10 +180,10 @@ func (t *rotation) planServers(password string) error {
 		}
 	}
 	t.planAccount(a, switches...)
-	if t.finish && a.others > 0 {
+	if t.opts.finish && a.others > 0 {
 		t.noteClients(a)
 	}
-	if t.finish && a.name == "default" {
+	if t.opts.finish && a.name == "default" {
 		t.plan.add(func(context.Context) error { return replaceRequirepass(servers, password) },
 			"replace requirepass on the servers that have one")
 	}
@@ -245,7 +244,7 @@ func (t *rotation) loggedInAs(f *fleet, user string) (watchers []*remote.Node, e
 	if err != nil {
 		return nil, err
 	}
-	err = remote.Each(t.sentinels, func(s *remote.Node) error {
+	err = remote.Each(t.dir.sentinels, func(s *remote.Node) error {
 		if _, err := local(s, "MASTER", f.name); notWatched(err) {
 			return nil
 		}
@@ -267,12 +266,12 @@ func (t *rotation) loggedInAs(f *fleet, user string) (watchers []*remote.Node, e
 }
 
 func (t *rotation) planSentinels(password string) error {
-	a, err := t.newAccount("sentinels", t.sentinels, password)
+	a, err := newAccount(t.runner, "sentinels", t.dir.sentinels, password)
 	if err != nil {
 		return err
 	}
 	var switches []step
-	for _, s := range t.sentinels {
+	for _, s := range t.dir.sentinels {
 		c, err := s.Record("SENTINEL", "CONFIG", "GET", "sentinel-*")
 		if err != nil {
 			return err
@@ -294,9 +293,9 @@ func (t *rotation) planSentinels(password string) error {
 		}})
 	}
 	t.planAccount(a, switches...)
-	if t.finish && a.name == "default" {
+	if t.opts.finish && a.name == "default" {
 		t.plan.add(func(context.Context) error {
-			return remote.Each(t.sentinels, func(s *remote.Node) error { return t.replaceSentinelRequirepass(s, password) })
+			return remote.Each(t.dir.sentinels, func(s *remote.Node) error { return t.replaceSentinelRequirepass(s, password) })
 		}, "replace requirepass on the sentinels")
 	}
 	return nil
@@ -314,7 +313,7 @@ func (t *rotation) replaceSentinelRequirepass(s *remote.Node, password string) e
 		args = append(args, "sentinel-pass", "")
 	}
 	if err = s.Order(args...); remote.Refusal(err) != "" && !client.NotSaved.In(remote.Refusal(err)) {
-		t.say("Note: %s cannot change requirepass. The line stays in its file, where \"user default\" overrides it", s)
+		t.ui.Say("Note: %s cannot change requirepass. The line stays in its file, where \"user default\" overrides it", s)
 		return nil
 	}
 	return err
@@ -322,19 +321,19 @@ func (t *rotation) replaceSentinelRequirepass(s *remote.Node, password string) e
 
 // reconnect closes all connections and checks the fleet's health again, to prove that new logins work.
 func (t *rotation) reconnect(ctx context.Context) error {
-	t.close()
-	return t.await(ctx, t.healthy)
+	t.dir.close()
+	return t.wait.until(ctx, t.healthy)
 }
 
 func (t *rotation) abort() string {
-	if t.finish {
+	if t.opts.finish {
 		return "The new password works everywhere, and the old one may still. Run the task again to complete it"
 	}
 	return "The old password still works everywhere. Run the task again, with the same new password, to complete it"
 }
 
 func (t *rotation) result() string {
-	if t.finish || !t.hasOld {
+	if t.opts.finish || !t.hasOld {
 		return "Only the new password works now."
 	}
 	return "Both passwords work now. Give the new one to all clients, then run the task again with --finish."

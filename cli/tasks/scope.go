@@ -8,10 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"valkey/cli/remote"
 	"valkey/cli/report"
 	"valkey/cli/retry"
-	"valkey/cli/sentinels"
 	"valkey/internal/slot"
 )
 
@@ -46,23 +44,23 @@ func errLateShard(name string) error {
 
 // findScope returns the fleet or cluster that the task covers. It needs no --primary-name if the sentinels watch only
 // one fleet or one cluster. The cluster may lack shards that do not answer.
-func (r *runner) findScope() (scope, error) {
-	names, err := r.chosen()
+func findScope(d *directory) (scope, error) {
+	names, err := d.chosen()
 	if err != nil {
 		return scope{}, err
 	}
 	if len(names) == 1 {
-		c, err := r.clusterOf(names[0])
+		c, err := clusterOf(d, names[0])
 		if c == nil {
 			return scope{names: names}, err
 		}
 		return scope{names: c.names(), cluster: c}, nil
 	}
-	clusters, unread, err := r.strictClusters()
+	clusters, unread, err := strictClusters(d)
 	if err != nil {
 		return scope{}, err
 	}
-	if len(clusters) == 0 && len(unread) > 0 && r.isKnownShard(names[0]) {
+	if len(clusters) == 0 && len(unread) > 0 && isKnownShard(d, names[0]) {
 		return scope{}, unread[0]
 	}
 	if len(clusters) != 1 {
@@ -70,7 +68,7 @@ func (r *runner) findScope() (scope, error) {
 	}
 	c := clusters[0]
 	for _, name := range names {
-		if c.named(name) == nil && !r.isKnownShard(name) && (len(unread) == 0 || c.checkWhole() == nil) {
+		if c.named(name) == nil && !isKnownShard(d, name) && (len(unread) == 0 || c.checkWhole() == nil) {
 			return scope{}, errChoose(names)
 		}
 	}
@@ -79,9 +77,9 @@ func (r *runner) findScope() (scope, error) {
 
 // clusterOf returns the strict cluster of which the primary name is a shard, or nil. A primary whose servers cannot be
 // read counts as standalone, unless it is known to be a shard; the task will later report what is wrong with it.
-func (r *runner) clusterOf(name string) (*strictCluster, error) {
-	c, err := r.findStrictCluster(name)
-	if err != nil && r.isKnownShard(name) {
+func clusterOf(d *directory, name string) (*strictCluster, error) {
+	c, err := findStrictCluster(d, name)
+	if err != nil && isKnownShard(d, name) {
 		return nil, err
 	}
 	return c, nil
@@ -89,18 +87,18 @@ func (r *runner) clusterOf(name string) (*strictCluster, error) {
 
 // isKnownShard reports whether the named primary is a shard of a strict cluster, according to a sentinel or to the
 // primary's last INFO.
-func (r *runner) isKnownShard(name string) bool {
-	f, err := r.locate(name)
+func isKnownShard(d *directory, name string) bool {
+	f, err := d.locate(name)
 	return err == nil && (f.record["shard-id"] != "" || f.primary.Info["shard_id"] != "")
 }
 
 // checkComplete fails if c lacks any watched shard. Unlike checkWhole, it also requires the shards that have no slots,
 // since their servers need a new password or setting like all others.
-func (r *runner) checkComplete(c *strictCluster) error {
+func checkComplete(d *directory, c *strictCluster) error {
 	if err := c.checkWhole(); err != nil {
 		return err
 	}
-	records, err := r.shardRecords()
+	records, err := d.shardRecords()
 	for _, p := range records {
 		if p["shard-cluster"] == c.id && c.named(p["name"]) == nil {
 			return fmt.Errorf("no server of %s answers with its slot map", p["name"])
@@ -109,27 +107,17 @@ func (r *runner) checkComplete(c *strictCluster) error {
 	return err
 }
 
-// shardRecords returns the rows of a sentinel's list of primaries that describe shards of a strict cluster.
-func (r *runner) shardRecords() (records []sentinels.Row, err error) {
-	err = r.anySentinel(func(s *remote.Node) error {
-		v, err := local(s, "MASTERS")
-		records = slices.DeleteFunc(sentinels.Rows(v), func(p sentinels.Row) bool { return p["shard-id"] == "" })
-		return err
-	})
-	return records, err
-}
-
 // wholeScope is like findScope, but fails if a shard of the cluster is missing.
-func (r *runner) wholeScope(ctx context.Context) (scope, error) {
-	s, err := r.findScope()
-	if err != nil || s.cluster == nil || r.checkComplete(s.cluster) == nil {
+func wholeScope(ctx context.Context, r *runner) (scope, error) {
+	s, err := findScope(r.dir)
+	if err != nil || s.cluster == nil || checkComplete(r.dir, s.cluster) == nil {
 		return s, err
 	}
-	err = r.awaitWithin(ctx, briefTrouble, func() (err error) { // The cluster bus needs a moment after a failover.
-		if s, err = r.findScope(); err != nil || s.cluster == nil {
+	err = r.wait.within(ctx, briefTrouble, func() (err error) { // The cluster bus needs a moment after a failover.
+		if s, err = findScope(r.dir); err != nil || s.cluster == nil {
 			return err
 		}
-		return r.checkComplete(s.cluster)
+		return checkComplete(r.dir, s.cluster)
 	})
 	if err != nil {
 		err = fmt.Errorf("a shard is missing %w", err)
@@ -139,11 +127,11 @@ func (r *runner) wholeScope(ctx context.Context) (scope, error) {
 
 // lockScope takes the task lease, which keeps other tasks out, on every primary in the given scope. It returns the
 // scope as read again afterwards, and fails if the shards have changed meanwhile.
-func (r *runner) lockScope(ctx context.Context, patience time.Duration, before scope) (scope, error) {
+func lockScope(ctx context.Context, r *runner, patience time.Duration, before scope) (scope, error) {
 	if err := r.lock(ctx, patience, before.names...); err != nil || before.cluster == nil {
 		return before, err
 	}
-	now, err := r.wholeScope(ctx)
+	now, err := wholeScope(ctx, r)
 	if err == nil && !slices.Equal(now.names, before.names) {
 		err = errors.New("another task has added or removed a shard meanwhile: run this one again")
 	}
@@ -153,19 +141,19 @@ func (r *runner) lockScope(ctx context.Context, patience time.Duration, before s
 // chosenWithShards returns the names of the primaries to work on, for a task that can cover several fleets but only
 // whole clusters. A name given with --primary-name selects all shards of its cluster. If a shard is missing, it returns
 // the other names with the error.
-func (r *runner) chosenWithShards(ctx context.Context) ([]string, error) {
-	if r.Group.Name() != "" {
-		s, err := r.wholeScope(ctx)
+func chosenWithShards(ctx context.Context, r *runner) ([]string, error) {
+	if r.dir.group.Name() != "" {
+		s, err := wholeScope(ctx, r)
 		return s.names, err
 	}
-	names, err := r.watched()
+	names, err := r.dir.watched()
 	if err != nil {
 		return nil, err
 	}
-	return names, r.awaitWithin(ctx, briefTrouble, func() error {
-		clusters, _, err := r.strictClusters()
+	return names, r.wait.within(ctx, briefTrouble, func() error {
+		clusters, _, err := strictClusters(r.dir)
 		for _, c := range clusters {
-			err = errors.Join(err, r.checkComplete(c))
+			err = errors.Join(err, checkComplete(r.dir, c))
 		}
 		return err
 	})

@@ -19,17 +19,17 @@ var errNoNewPassword = errors.New("give the new password in VALKEYCLI_NEW_AUTH (
 
 // newPasswords returns the new passwords for the servers and the sentinels, from files, variables or a prompt. An empty
 // one is to stay unchanged.
-func (r *runner) newPasswords() (servers, sentinels string, err error) {
-	if servers, err = readPassword(r.passwordFile, "VALKEYCLI_NEW_AUTH"); err != nil {
+func newPasswords(r *runner) (servers, sentinels string, err error) {
+	if servers, err = readPassword(r.opts.passwordFile, "VALKEYCLI_NEW_AUTH"); err != nil {
 		return "", "", err
 	}
-	if sentinels, err = readPassword(r.sentinelPasswordFile, "VALKEYCLI_NEW_SENTINEL_AUTH"); err != nil {
+	if sentinels, err = readPassword(r.opts.sentinelPasswordFile, "VALKEYCLI_NEW_SENTINEL_AUTH"); err != nil {
 		return "", "", err
 	}
-	if servers == "" && sentinels == "" && r.Terminal {
-		servers, err = r.askTwice("servers")
-		if err == nil && !r.SharedPassword {
-			sentinels, err = r.askTwice("sentinels")
+	if servers == "" && sentinels == "" && r.ui.Terminal {
+		servers, err = askTwice(r, "servers")
+		if err == nil && !r.shell.SharedPassword {
+			sentinels, err = askTwice(r, "sentinels")
 		}
 	}
 	if err == nil && servers == "" && sentinels == "" {
@@ -55,12 +55,12 @@ func readPassword(file, variable string) (string, error) {
 	return password, err
 }
 
-func (r *runner) askTwice(whose string) (string, error) {
-	first, err := r.AskPassword("New password of the " + whose + " (empty keeps the present one): ")
+func askTwice(r *runner, whose string) (string, error) {
+	first, err := r.shell.AskPassword("New password of the " + whose + " (empty keeps the present one): ")
 	if err != nil || first == "" {
 		return "", err
 	}
-	second, err := r.AskPassword("Again: ")
+	second, err := r.shell.AskPassword("Again: ")
 	if err == nil && first != second {
 		return "", errors.New("the two entries differ")
 	}

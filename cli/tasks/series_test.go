@@ -32,3 +32,21 @@ func TestPruneDeletesOnlyOlderFilesOfItsSeries(t *testing.T) {
 		}
 	}
 }
+
+func TestDraftsOfOneFileExcludeEachOther(t *testing.T) {
+	name := filepath.Join(t.TempDir(), "b.rdb")
+	if err := os.WriteFile(name+".partial", []byte("of a killed run"), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	d, err := newDraft(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := newDraft(name); err == nil {
+		t.Error("a second draft takes the place of the first")
+	}
+	d.drop()
+	if left, _ := filepath.Glob(name + "*"); len(left) > 0 {
+		t.Errorf("%v is left", left)
+	}
+}

@@ -37,13 +37,13 @@ type service struct {
 
 // guardWrites makes the task verify, after each step and throughout its waits, that clients can write. If writes are
 // already failing, it only adds a caveat: the task did not cause that, and may be the cure.
-func (r *runner) guardWrites(subject string, check func() error) {
+func (w *waiter) guardWrites(subject string, check func() error) {
 	if err := check(); err != nil {
-		r.caveat("%s takes no writes now, so the task does not watch them: %v", subject, err)
+		w.ui.Caveat("%s takes no writes now, so the task does not watch them: %v", subject, err)
 		return
 	}
-	r.service = &service{check: check, limit: r.maxStall}
-	r.checked("%s takes writes; the task gives up if they stall for %s", subject, r.maxStall)
+	w.service = &service{check: check, limit: w.maxStall}
+	w.ui.Checked("%s takes writes; the task gives up if they stall for %s", subject, w.maxStall)
 }
 
 // look makes a test write, and returns why it fails. Once writes have been failing for s.limit, the error is final: it
@@ -77,13 +77,13 @@ func (s *service) watch() error {
 	return nil
 }
 
-// awaitWrites waits until clients can write. It returns at once if the task does not monitor write availability.
-func (r *runner) awaitWrites(ctx context.Context) error {
-	if r.service == nil {
+// forWrites waits until clients can write. It returns at once if the task does not monitor write availability.
+func (w *waiter) forWrites(ctx context.Context) error {
+	if w.service == nil {
 		return nil
 	}
-	r.service.checkedAt = time.Now() // Keep watch from repeating the test that this wait makes anyway.
-	return r.await(ctx, r.service.look)
+	w.service.checkedAt = time.Now() // Keep watch from repeating the test that this wait makes anyway.
+	return w.until(ctx, w.service.look)
 }
 
 func checkWritesOf(fleets []*fleet) error {

@@ -38,10 +38,10 @@ func fakeServer(t *testing.T, info string, replies map[string]string) *remote.No
 func TestStepThatStopsWritesIsUndone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := quietRunner(t)
-		r.timeout = timeoutDefault
-		r.maxStall = stallDefault
+		r.wait.timeout = timeoutDefault
+		r.wait.maxStall = stallDefault
 		var refused error
-		r.guardWrites("the fleet", func() error { return refused })
+		r.wait.guardWrites("the fleet", func() error { return refused })
 		p := &plan{healthy: func() error { return nil }, abort: func() string {
 			refused = nil
 			return "It is undone"
@@ -128,7 +128,7 @@ func TestConfigureForeseesAStop(t *testing.T) {
 		f.confirmed = true
 		task := &change{runner: quietRunner(t), fleet: f, order: f.servers(), name: c.name, value: c.value}
 		task.before = map[*remote.Node]string{f.primary: c.before, replica: c.before}
-		task.leaveOut(&remote.Node{Kind: "server"}, silent)
+		task.dir.leaveOut(&remote.Node{Kind: "server"}, silent)
 		if err := task.checkValue(t.Context()); !strings.Contains(fmt.Sprint(err), c.want) {
 			t.Errorf("%+v: %v", c, err)
 		}
@@ -181,7 +181,7 @@ func TestConfigureWarnsOfABrokenFailover(t *testing.T) {
 		})
 		var out strings.Builder
 		task := &change{runner: quietRunner(t), fleet: &fleet{view: view{asked: sentinel}}}
-		task.Out = &out
+		task.ui.Out = &out
 		task.warnOfNextFailure()
 		if strings.Contains(out.String(), "a bad certificate") != (field != "name") {
 			t.Errorf("with %s, the task prints %q", field, out.String())
@@ -202,8 +202,7 @@ func TestGapHoldsUpNoTaskThatMayCloseIt(t *testing.T) {
 			"SENTINEL LOCAL MASTER": "*2\r\n+flags\r\n+master", "SENTINEL CKQUORUM": "-" + c.verdict,
 		})
 		r := quietRunner(t)
-		r.changesLinks = c.changesLinks
-		if err := r.checkSentinel(&fleet{}, s); (err == nil) != c.healthy {
+		if err := checkSentinel(r.dir, &fleet{}, s, policy{changesLinks: c.changesLinks}); (err == nil) != c.healthy {
 			t.Errorf("%+v: %v", c, err)
 		}
 	}

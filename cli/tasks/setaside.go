@@ -27,8 +27,8 @@ func (it keptItem) id() string { return it.server.Target.Address() + "/" + it.Ro
 
 // keptItems lists the items of every server. Servers that do not answer are reported in unasked rather than err, so
 // that they do not hide the others' items. A server of a release without SETASIDE has no items.
-func (r *runner) keptItems() (items []keptItem, unasked error, err error) {
-	fleets, err := r.keepers()
+func keptItems(r *runner) (items []keptItem, unasked error, err error) {
+	fleets, err := keepers(r)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -69,26 +69,26 @@ func (it keptItem) isReplacedLog() bool {
 
 // keepers returns the fleets that the command line selects. Without --sentinel, that is the one server given, as a
 // fleet by itself.
-func (r *runner) keepers() (fleets []*fleet, err error) {
-	if r.Group == nil {
-		n := &remote.Node{Kind: "server", Target: r.Target}
-		r.servers[r.Target.Address()] = n
+func keepers(r *runner) (fleets []*fleet, err error) {
+	if r.dir.group == nil {
+		n := &remote.Node{Kind: "server", Target: r.shell.Target}
+		r.dir.servers[r.shell.Target.Address()] = n
 		return []*fleet{{primary: n}}, nil
 	}
-	names, err := r.chosen()
+	names, err := r.dir.chosen()
 	for _, name := range names {
 		if err == nil {
 			var f *fleet
-			f, err = r.locate(name)
+			f, err = r.dir.locate(name)
 			fleets = append(fleets, f)
 		}
 	}
 	return fleets, err
 }
 
-// keptItem finds an item by its name, or by HOST:PORT/NAME.
-func (r *runner) keptItem(name string) (keptItem, error) {
-	items, unasked, err := r.keptItems()
+// findKeptItem finds an item by its name, or by HOST:PORT/NAME.
+func findKeptItem(r *runner, name string) (keptItem, error) {
+	items, unasked, err := keptItems(r)
 	items = slices.DeleteFunc(items, func(it keptItem) bool { return it.Row["name"] != name && it.id() != name })
 	switch {
 	case err != nil:
@@ -112,8 +112,8 @@ func (it keptItem) content() string {
 	return what + ", " + report.Size(it.Int("bytes"))
 }
 
-func (r *runner) planKeptList(context.Context, []string) (*plan, error) {
-	items, unasked, err := r.keptItems()
+func planKeptList(_ context.Context, r *runner, _ []string) (*plan, error) {
+	items, unasked, err := keptItems(r)
 	return &plan{direct: func(context.Context) error {
 		var logs []keptItem
 		for _, it := range items {
@@ -121,16 +121,16 @@ func (r *runner) planKeptList(context.Context, []string) (*plan, error) {
 				logs = append(logs, it)
 				continue
 			}
-			r.say("%s\n  %s: %s\n  %s\n  in %s", it.id(), it.Row["time"], it.content(), it.Row["why"], it.Row["folder"])
+			r.ui.Say("%s\n  %s: %s\n  %s\n  in %s", it.id(), it.Row["time"], it.content(), it.Row["why"], it.Row["folder"])
 		}
 		if len(logs) == len(items) && unasked == nil {
-			r.say("Nothing is set aside.")
+			r.ui.Say("Nothing is set aside.")
 		}
 		if len(logs) > 0 { // These lines are indented, since scripts take any other for the name of an item.
-			r.say("  These replaced AOFs are kept for going back in time, and go by themselves:")
+			r.ui.Say("  These replaced AOFs are kept for going back in time, and go by themselves:")
 		}
 		for _, it := range logs {
-			r.say("    %s: %s, %s", it.id(), report.Size(it.Int("bytes")), it.Row["reason"])
+			r.ui.Say("    %s: %s, %s", it.id(), report.Size(it.Int("bytes")), it.Row["reason"])
 		}
 		if unasked != nil {
 			return fmt.Errorf("the list may be incomplete: %w", unasked)
@@ -139,8 +139,8 @@ func (r *runner) planKeptList(context.Context, []string) (*plan, error) {
 	}}, err
 }
 
-func (r *runner) planKeptDelete(_ context.Context, args []string) (*plan, error) {
-	it, err := r.keptItem(args[0])
+func planKeptDelete(_ context.Context, r *runner, args []string) (*plan, error) {
+	it, err := findKeptItem(r, args[0])
 	if err != nil {
 		return nil, err
 	}

@@ -35,9 +35,9 @@ type keptDump struct {
 	dump    *dump
 }
 
-func (r *runner) planKeptDump(_ context.Context, args []string) (_ *plan, err error) {
+func planKeptDump(_ context.Context, r *runner, args []string) (_ *plan, err error) {
 	d := &keptDump{runner: r}
-	if d.item, err = r.keptItem(args[0]); err != nil {
+	if d.item, err = findKeptItem(r, args[0]); err != nil {
 		return nil, err
 	}
 	if d.destination, err = checkDestination(args[1]); err != nil {
@@ -135,7 +135,7 @@ func (d *keptDump) read(ctx context.Context, file string, to io.Writer) error {
 			return err
 		}
 		offset += int64(len(v.Str))
-		d.progress("received %s of %s", report.Size(offset), file)
+		d.ui.Progress("received %s of %s", report.Size(offset), file)
 	}
 	return report.ErrInterrupted
 }
@@ -143,10 +143,10 @@ func (d *keptDump) read(ctx context.Context, file string, to io.Writer) error {
 func (d *keptDump) fetchPresent(ctx context.Context) error {
 	name := filepath.Join(d.scratch, "present.rdb")
 	d.sources = append([]string{name}, d.sources...)
-	if err := writeNew(name, func(to io.Writer) error { return d.fetch(ctx, d.item.primary, to) }); err != nil {
+	if err := writeNew(name, func(to io.Writer) error { return d.files.fetch(ctx, d.item.primary, to) }); err != nil {
 		return err
 	}
-	_, err := d.verifyFile(ctx, name) // valkey-check-aof would silently accept a truncated dump.
+	_, err := d.files.verifyFile(ctx, name) // valkey-check-aof would silently accept a truncated dump.
 	return err
 }
 
@@ -155,7 +155,7 @@ func (d *keptDump) salvage(ctx context.Context) error {
 	d.made = filepath.Join(d.scratch, name)
 	run := exec.CommandContext(ctx, d.salvager, append([]string{"--dump", name, "--salvage"}, d.sources...)...)
 	run.Dir = d.scratch
-	run.Stdout, run.Stderr = d.Out, d.Errs
+	run.Stdout, run.Stderr = d.ui.Out, d.ui.Errs
 	if err := run.Run(); err != nil {
 		return fmt.Errorf("%s: %w", d.salvager, err)
 	}
@@ -163,7 +163,7 @@ func (d *keptDump) salvage(ctx context.Context) error {
 }
 
 func (d *keptDump) install(ctx context.Context) (err error) {
-	if d.dump, err = d.verifyFile(ctx, d.made); err != nil {
+	if d.dump, err = d.files.verifyFile(ctx, d.made); err != nil {
 		return fmt.Errorf("%w. On the server's machine, %s --dump FILE --salvage %s keeps what can be read", err, salvager,
 			d.item.Row["folder"])
 	}

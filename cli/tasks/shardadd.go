@@ -38,14 +38,14 @@ type addition struct {
 	metAt time.Time
 }
 
-func (r *runner) planShardAdd(ctx context.Context, args []string) (*plan, error) {
+func planShardAdd(ctx context.Context, r *runner, args []string) (*plan, error) {
 	t := &addition{runner: r, name: args[0]}
 	isOdd := func(c rune) bool { return c == ':' || c == ' ' || !unicode.IsGraphic(c) }
 	if t.name == "" || strings.ContainsFunc(t.name, isOdd) {
 		return nil, errors.New("the first argument is the shard's name, which has no colon and no blank")
 	}
 	for _, address := range args[1:] {
-		n, err := r.serverAt(address)
+		n, err := r.dir.serverAt(address)
 		if err != nil {
 			return nil, err
 		}
@@ -66,15 +66,15 @@ func (r *runner) planShardAdd(ctx context.Context, args []string) (*plan, error)
 	if err != nil {
 		return nil, err
 	}
-	if t.isShard() && len(t.strays()) == 0 && len(watch.missing) == 0 && t.checkFounded(t.name) == nil &&
+	if t.isShard() && len(t.strays()) == 0 && len(watch.missing) == 0 && checkFounded(t.dir, t.name) == nil &&
 		t.checkMet(false) == nil {
-		return r.unchangedPlan(p, t.name+" is a shard already"), nil
+		return unchangedPlan(r, p, t.name+" is a shard already"), nil
 	}
 	return p, t.addSteps(p, watch)
 }
 
 func (t *addition) addSteps(p *plan, watch *watch) error {
-	t.checkBusPorts(p, t.listed)
+	checkBusPorts(t.runner, p, t.listed)
 	fresh := t.model != nil && (!t.isShard() || t.cluster.named(t.name).owned().Empty())
 	p.add(t.link, "make the other servers replicas of %s, and rewrite their files", t.primary.Target.Address())
 	p.add(watch.begin, "have the sentinels watch %s, and wait until it could fail over", t.name)
@@ -87,12 +87,12 @@ func (t *addition) addSteps(p *plan, watch *watch) error {
 		if err := t.compareWithModel(p); err != nil {
 			return err
 		}
-		t.doubtAdopted(p, t.model, "Once rebalance moves slots")
+		doubtAdopted(t.runner, p, t.model, "Once rebalance moves slots")
 		p.add(t.copyFunctions, "copy the functions of %s", t.model.name)
 	}
 	p.add(t.join, "join the cluster, and wait until all its servers know each other")
-	t.answering(t.cluster.shards)
-	t.noteAbsent(p, "it hears of the shard when it returns")
+	t.dir.answering(t.cluster.shards)
+	t.dir.noteAbsent(p, "it hears of the shard when it returns")
 	p.result = func() string {
 		if fresh {
 			return t.name + " is a shard without slots. Run rebalance to give it its share."
@@ -106,7 +106,7 @@ func (t *addition) isShard() bool { return t.cluster != nil && t.cluster.named(t
 
 // findCluster finds and locks the cluster that the shard joins, or has joined in an earlier run.
 func (t *addition) findCluster(ctx context.Context, p *plan) error {
-	clusters, unread, err := t.strictClusters()
+	clusters, unread, err := strictClusters(t.dir)
 	if err != nil {
 		return err
 	}
@@ -117,7 +117,7 @@ func (t *addition) findCluster(ctx context.Context, p *plan) error {
 	if c == nil {
 		return t.checkFirst(p, unread)
 	}
-	if t.cluster, err = t.lockCluster(ctx, c); err != nil {
+	if t.cluster, err = lockCluster(ctx, t.runner, c); err != nil {
 		return err
 	}
 	for _, s := range t.cluster.shards {
@@ -130,12 +130,12 @@ func (t *addition) findCluster(ctx context.Context, p *plan) error {
 
 // choose returns the cluster that the shard is to join, or nil if there is none yet.
 func (t *addition) choose(clusters []*strictCluster) (*strictCluster, error) {
-	for _, name := range []string{t.name, t.Group.Name()} {
+	for _, name := range []string{t.name, t.dir.group.Name()} {
 		if i := slices.IndexFunc(clusters, func(c *strictCluster) bool { return c.named(name) != nil }); i >= 0 {
 			return clusters[i], nil
 		}
 	}
-	switch chosen := t.Group.Name(); {
+	switch chosen := t.dir.group.Name(); {
 	case chosen != "" && chosen != t.name:
 		return nil, fmt.Errorf("--primary-name %s names no shard that answers; shard adopt makes a fleet one", chosen)
 	case len(clusters) > 1:
@@ -152,7 +152,7 @@ func (t *addition) checkFirst(p *plan, unread []error) error {
 	for _, err := range unread {
 		p.doubt("this begins a new cluster, although a primary does not tell whether it is a shard: %v", err)
 	}
-	names, err := t.watchedIfAny()
+	names, err := t.dir.watchedIfAny()
 	if names = slices.DeleteFunc(names, func(name string) bool { return name == t.name }); len(names) > 0 {
 		p.doubt("this begins a new, empty cluster beside %s. To grow a fleet that has data, run shard adopt first",
 			strings.Join(names, ", "))
@@ -181,7 +181,7 @@ func (t *addition) link(ctx context.Context) error {
 		return nil
 	}
 	f := &fleet{name: t.name, primary: t.primary}
-	return t.settle(ctx, func() error {
+	return t.wait.settle(ctx, func() error {
 		if err := f.primary.Refresh(); err != nil {
 			return err
 		}
@@ -193,37 +193,37 @@ func (t *addition) link(ctx context.Context) error {
 // interruption leaves a cluster without them. SLOTMAP CLAIM then ends the state "adopted", which exists only to serve
 // the non-cluster clients of a converted fleet.
 func (t *addition) beginCluster(ctx context.Context) error {
-	if err := t.found(ctx, t.name, "ADOPT"); err != nil {
+	if err := foundShard(ctx, t.runner, t.name, "ADOPT"); err != nil {
 		return err
 	}
-	if err := t.claim(ctx, t.name, slot.Every(), 1); err != nil {
+	if err := claimSlots(ctx, t.runner, t.name, slot.Every(), 1); err != nil {
 		return err
 	}
-	if err := t.settle(ctx, func() error { return t.checkFounded(t.name) }); err != nil {
+	if err := t.wait.settle(ctx, func() error { return checkFounded(t.dir, t.name) }); err != nil {
 		return err
 	}
 	return t.finish(ctx)
 }
 
 func (t *addition) join(ctx context.Context) error {
-	if err := t.found(ctx, t.name, "CREATE", t.cluster.id); err != nil {
+	if err := foundShard(ctx, t.runner, t.name, "CREATE", t.cluster.id); err != nil {
 		return err
 	}
-	if err := t.settle(ctx, func() error { return t.checkFounded(t.name) }); err != nil {
+	if err := t.wait.settle(ctx, func() error { return checkFounded(t.dir, t.name) }); err != nil {
 		return err
 	}
 	// Nodes ignore a shard for a minute after its removal.
-	if err := t.awaitWithin(ctx, settleMax+time.Minute, func() error { return t.checkMet(true) }); err != nil {
+	if err := t.wait.within(ctx, settleMax+time.Minute, func() error { return t.checkMet(true) }); err != nil {
 		return err
 	}
 	return t.finish(ctx)
 }
 
 func (t *addition) finish(ctx context.Context) error {
-	return t.settle(ctx, func() error {
-		s, err := t.servingShard(t.name)
+	return t.wait.settle(ctx, func() error {
+		s, err := servingShard(t.dir, t.name)
 		if err == nil {
-			t.awaitNoticed(ctx, s)
+			awaitNoticed(ctx, t.runner, s)
 		}
 		return err
 	})
@@ -233,7 +233,7 @@ func (t *addition) finish(ctx context.Context) error {
 // it also sends them CLUSTER MEET, which is faster than gossip.
 func (t *addition) checkMet(introduce bool) error {
 	isOwn := func(s *strictShard) bool { return s.name == t.name }
-	others := t.answering(slices.DeleteFunc(slices.Clone(t.cluster.shards), isOwn))
+	others := t.dir.answering(slices.DeleteFunc(slices.Clone(t.cluster.shards), isOwn))
 	if len(others) == 0 && t.model != nil {
 		return errors.New("no server of another shard answers")
 	}

@@ -54,12 +54,12 @@ func (t *addition) checkServers(p *plan) error {
 // checkUnwatched refuses servers that the sentinels know under another primary's name. If they already watch t.name, it
 // sets t.watched.
 func (t *addition) checkUnwatched() error {
-	names, err := t.watchedIfAny()
+	names, err := t.dir.watchedIfAny()
 	if err != nil {
 		return err
 	}
 	for _, name := range names {
-		f, err := t.locate(name)
+		f, err := t.dir.locate(name)
 		if err != nil {
 			return err
 		}
@@ -82,7 +82,7 @@ func (t *addition) checkUnwatched() error {
 func (t *addition) leaveOutReplaced() {
 	for _, n := range t.watched.replicas {
 		if !slices.Contains(t.listed, n) && n.IsSilent() {
-			t.leaveOut(n, silent)
+			t.dir.leaveOut(n, silent)
 		}
 	}
 }
@@ -90,7 +90,7 @@ func (t *addition) leaveOutReplaced() {
 // listedAs returns the listed server for a sentinel's row, or nil.
 func (t *addition) listedAs(row sentinels.Row) *remote.Node {
 	for _, n := range t.listed {
-		if n == t.servers[row.Addr()] || n.Info["run_id"] == row["runid"] {
+		if n == t.dir.servers[row.Addr()] || n.Info["run_id"] == row["runid"] {
 			return n
 		}
 	}

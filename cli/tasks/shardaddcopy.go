@@ -52,7 +52,9 @@ func (t *addition) compareWithModel(p *plan) error {
 		p.note("%s does not show its users, so make sure that the new servers have them", model)
 	}
 	if len(missing) > 0 {
-		p.add(func(ctx context.Context) error { return t.settle(ctx, func() error { return t.copyUsers(missing) }) },
+		p.add(func(ctx context.Context) error {
+			return t.wait.settle(ctx, func() error { return t.copyUsers(missing) })
+		},
 			"copy the users of %s that the servers lack", t.model.name)
 	}
 	return nil
@@ -118,8 +120,8 @@ func (t *addition) copyUsers(missing map[*remote.Node][]string) error {
 }
 
 func (t *addition) copyFunctions(ctx context.Context) error {
-	return t.awaitWithin(ctx, t.cluster.failoverPatience(), func() error {
-		model, err := t.servingShard(t.model.name)
+	return t.wait.within(ctx, t.cluster.failoverPatience(), func() error {
+		model, err := servingShard(t.dir, t.model.name)
 		if err != nil {
 			return err
 		}
@@ -131,7 +133,7 @@ func (t *addition) copyFunctions(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		f, err := t.locate(t.name)
+		f, err := t.dir.locate(t.name)
 		if err != nil {
 			return err
 		}

@@ -38,11 +38,11 @@ func (t *addition) newWatch(p *plan) (*watch, error) {
 	if t.model != nil {
 		like = t.model.fleet
 	}
-	if err := t.leaveOutSilentSentinels(p, like, "run this task again"); err != nil {
+	if err := t.dir.leaveOutSilentSentinels(p, like, "run this task again"); err != nil {
 		return nil, err
 	}
 	w := &watch{addition: t}
-	for _, s := range t.presentSentinels() {
+	for _, s := range t.dir.presentSentinels() {
 		v, err := local(s, "MASTER", t.name)
 		switch {
 		case notWatched(err):
@@ -85,12 +85,12 @@ func (w *watch) checkHost(s *remote.Node) error {
 // get the task's own login. If they use a different user for the other shards, they get that user, and its password
 // must be supplied.
 func (w *watch) findLogin() error {
-	password, err := readPassword(w.authPassFile, "VALKEYCLI_AUTH_PASS")
+	password, err := readPassword(w.opts.authPassFile, "VALKEYCLI_AUTH_PASS")
 	if err != nil {
 		return err
 	}
 	own := cmp.Or(w.primary.Target.User, "default")
-	user := cmp.Or(w.authUser, w.userAtModel(), own)
+	user := cmp.Or(w.opts.authUser, w.userAtModel(), own)
 	if password == "" && user == own && w.primary.LoggedIn {
 		password = w.primary.Target.Password
 	}
@@ -99,7 +99,7 @@ func (w *watch) findLogin() error {
 	}
 	if password != "" {
 		w.login = append(w.login, "auth-pass", password)
-		w.checked("the sentinels can log in as the user %s", user)
+		w.ui.Checked("the sentinels can log in as the user %s", user)
 	}
 	return remote.Each(w.listed, func(n *remote.Node) error { return tryLogin(n, user, password) })
 }
@@ -138,11 +138,11 @@ func (w *watch) userAtModel() string {
 }
 
 func (w *watch) begin(ctx context.Context) error {
-	if err := w.settle(ctx, func() error { return remote.Each(w.presentSentinels(), w.monitor) }); err != nil {
+	if err := w.wait.settle(ctx, func() error { return remote.Each(w.dir.presentSentinels(), w.monitor) }); err != nil {
 		return err
 	}
-	return w.settle(ctx, func() error {
-		f, err := w.survey(w.name)
+	return w.wait.settle(ctx, func() error {
+		f, err := survey(w.dir, w.name, policy{majoritySuffices: true})
 		if err != nil {
 			return err
 		}
@@ -159,7 +159,7 @@ func (w *watch) monitor(s *remote.Node) error {
 	options := w.optionsFor(s)
 	if _, err := local(s, "MASTER", w.name); notWatched(err) {
 		host, port := w.primary.Target.Host, strconv.Itoa(w.primary.Target.Port)
-		quorum := strconv.Itoa(len(w.sentinels)/2 + 1)
+		quorum := strconv.Itoa(len(w.dir.sentinels)/2 + 1)
 		if _, err := s.Do("SENTINEL", "MONITOR", w.name, host, port, quorum); err != nil {
 			return err
 		}

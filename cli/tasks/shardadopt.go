@@ -11,9 +11,9 @@ import (
 	"valkey/cli/retry"
 )
 
-func (r *runner) planShardAdopt(ctx context.Context, args []string) (*plan, error) {
+func planShardAdopt(ctx context.Context, r *runner, args []string) (*plan, error) {
 	name := args[0]
-	if _, err := r.locate(name); notWatched(err) {
+	if _, err := r.dir.locate(name); notWatched(err) {
 		return nil, fmt.Errorf("no primary is called %q", name)
 	} else if err != nil {
 		return nil, err
@@ -29,27 +29,30 @@ func (r *runner) planShardAdopt(ctx context.Context, args []string) (*plan, erro
 			return name + " is a strict cluster of one shard. Cluster clients work now, and all others until slots move."
 		},
 	}
-	s, err := r.readShard(name)
+	s, err := readShard(r.dir, name)
 	switch {
 	case err != nil:
 		return nil, err
-	case s != nil && r.checkFounded(name) == nil:
-		return r.unchangedPlan(p, name+" is a shard already"), nil
+	case s != nil && checkFounded(r.dir, name) == nil:
+		return unchangedPlan(r, p, name+" is a shard already"), nil
 	case s == nil:
-		if err := r.checkAdoption(ctx, p, name); err != nil {
+		if err := checkAdoption(ctx, r, p, name); err != nil {
 			return nil, err
 		}
-		p.add(func(ctx context.Context) error { return r.found(ctx, name, "ADOPT") }, "record a slot map with all slots")
+		p.add(func(ctx context.Context) error { return foundShard(ctx, r, name, "ADOPT") },
+			"record a slot map with all slots")
 	}
-	p.add(func(ctx context.Context) error { return r.settle(ctx, func() error { return r.checkFounded(name) }) },
+	p.add(func(ctx context.Context) error {
+		return r.wait.settle(ctx, func() error { return checkFounded(r.dir, name) })
+	},
 		"wait until the map is on every disk, and the servers have met on the cluster bus")
 	return p, nil
 }
 
 // checkAdoption checks that the fleet name can become a shard, and notes what would break for its clients. It prints
 // those notes even if the fleet is not ready yet, so that a dry run is useful before any restart.
-func (r *runner) checkAdoption(ctx context.Context, p *plan, name string) error {
-	f, err := r.settled(ctx, name)
+func checkAdoption(ctx context.Context, r *runner, p *plan, name string) error {
+	f, err := settled(ctx, r, name, policy{})
 	if err != nil {
 		return err
 	}
@@ -57,15 +60,15 @@ func (r *runner) checkAdoption(ctx context.Context, p *plan, name string) error 
 	if unready := checkConvertible(f); unready != nil {
 		noteMultiKeyCommands(p, f)
 		for _, note := range p.notes {
-			r.say("Note: %s", note)
+			r.ui.Say("Note: %s", note)
 		}
 		return unready
 	}
-	if err := r.noteMisfits(p, f); err != nil {
+	if err := noteMisfits(r, p, f); err != nil {
 		return err
 	}
-	r.checkBusPorts(p, f.servers())
-	clusters, _, err := r.strictClusters()
+	checkBusPorts(r, p, f.servers())
+	clusters, _, err := strictClusters(r.dir)
 	if len(clusters) > 0 {
 		p.doubt("this begins another cluster beside that of %s. Only an empty fleet can join one, by shard add",
 			strings.Join(clusters[0].names(), ", "))
@@ -74,10 +77,10 @@ func (r *runner) checkAdoption(ctx context.Context, p *plan, name string) error 
 	return err
 }
 
-// found gives the fleet called name its first slot map, unless it has one. words are the arguments of SLOTMAP.
-func (r *runner) found(ctx context.Context, name string, words ...string) error {
-	return r.settle(ctx, func() error {
-		f, err := r.locate(name)
+// foundShard gives the fleet called name its first slot map, unless it has one. words are the arguments of SLOTMAP.
+func foundShard(ctx context.Context, r *runner, name string, words ...string) error {
+	return r.wait.settle(ctx, func() error {
+		f, err := r.dir.locate(name)
 		if err != nil {
 			return err
 		}
@@ -93,15 +96,15 @@ func (r *runner) found(ctx context.Context, name string, words ...string) error 
 }
 
 // checkFounded fails until a new shard's slot map would survive a failover, and its servers all know each other.
-func (r *runner) checkFounded(name string) error {
-	s, err := r.servingShard(name)
+func checkFounded(d *directory, name string) error {
+	s, err := servingShard(d, name)
 	if err != nil {
 		return err
 	}
 	if err := s.checkAtRest(); err != nil {
 		return err
 	}
-	servers := r.answering([]*strictShard{s})
+	servers := d.answering([]*strictShard{s})
 	ids, err := busIDs(servers)
 	if err != nil {
 		return err

@@ -16,13 +16,13 @@ import (
 
 // lockCluster takes every shard's task lease, which keeps other operator tasks out. It returns the cluster as it is
 // then, since other tasks may have changed it during the wait.
-func (r *runner) lockCluster(ctx context.Context, c *strictCluster) (*strictCluster, error) {
+func lockCluster(ctx context.Context, r *runner, c *strictCluster) (*strictCluster, error) {
 	if err := r.lock(ctx, settleMax, c.names()...); err != nil {
 		return nil, err
 	}
 	var now *strictCluster
-	err := r.settle(ctx, func() (err error) {
-		now, err = r.clusterByID(c.id)
+	err := r.wait.settle(ctx, func() (err error) {
+		now, err = clusterByID(r.dir, c.id)
 		return err
 	})
 	if err == nil && slices.ContainsFunc(now.names(), func(name string) bool { return c.named(name) == nil }) {
@@ -31,8 +31,8 @@ func (r *runner) lockCluster(ctx context.Context, c *strictCluster) (*strictClus
 	return now, err
 }
 
-func (r *runner) clusterByID(id string) (*strictCluster, error) {
-	clusters, unread, err := r.strictClusters()
+func clusterByID(d *directory, id string) (*strictCluster, error) {
+	clusters, unread, err := strictClusters(d)
 	switch i := slices.IndexFunc(clusters, func(c *strictCluster) bool { return c.id == id }); {
 	case err != nil:
 		return nil, err
@@ -45,8 +45,8 @@ func (r *runner) clusterByID(id string) (*strictCluster, error) {
 }
 
 // servingShard reads the shard name, and fails unless its primary is serving.
-func (r *runner) servingShard(name string) (*strictShard, error) {
-	s, err := r.readShard(name)
+func servingShard(d *directory, name string) (*strictShard, error) {
+	s, err := readShard(d, name)
 	switch {
 	case err != nil:
 		return nil, err
@@ -100,9 +100,9 @@ const noticePatience = 3 * time.Second
 
 // awaitNoticed waits briefly until the sentinels have seen the shards' current slots, so that a status right after the
 // task shows its result. The work is done by then, so a timeout is not an error.
-func (r *runner) awaitNoticed(ctx context.Context, shards ...*strictShard) {
-	_ = r.awaitWithin(ctx, noticePatience, func() error {
-		return remote.Each(r.presentSentinels(), func(sentinel *remote.Node) error {
+func awaitNoticed(ctx context.Context, r *runner, shards ...*strictShard) {
+	_ = r.wait.within(ctx, noticePatience, func() error {
+		return remote.Each(r.dir.presentSentinels(), func(sentinel *remote.Node) error {
 			for _, s := range shards {
 				if sentinel.Suspect {
 					return nil
@@ -128,13 +128,13 @@ func (c *strictCluster) ownedSlots() *slot.Set {
 }
 
 // answering returns the servers of shards that answer now. It leaves the others out for the rest of the task.
-func (r *runner) answering(shards []*strictShard) (servers []*remote.Node) {
+func (d *directory) answering(shards []*strictShard) (servers []*remote.Node) {
 	for _, s := range shards {
 		for _, n := range s.servers() {
 			switch {
-			case slices.Contains(r.absent, n):
+			case slices.Contains(d.absent, n):
 			case n.IsSilent():
-				r.leaveOut(n, silent)
+				d.leaveOut(n, silent)
 			default:
 				servers = append(servers, n)
 			}
@@ -146,27 +146,26 @@ func (r *runner) answering(shards []*strictShard) (servers []*remote.Node) {
 // leaveOutSilentSentinels lets a task that should update every sentinel proceed with a majority. For each sentinel that
 // does not answer, it adds a note to p that advises remedy. The fleet like, if not nil, is one that all sentinels
 // watch; it is used to detect sentinels missing from --sentinel.
-func (r *runner) leaveOutSilentSentinels(p *plan, like *fleet, remedy string) error {
-	r.majoritySuffices = true
-	for _, s := range r.sentinels {
+func (d *directory) leaveOutSilentSentinels(p *plan, like *fleet, remedy string) error {
+	for _, s := range d.sentinels {
 		switch err := s.Order("PING"); {
 		case retry.IsFinal(err):
 			return err
 		case err != nil:
-			r.leaveOut(s, silent)
+			d.leaveOut(s, silent)
 			p.note("%s %s, and is left out: when it has returned, %s", s, silent, remedy)
 		}
 	}
-	if present := len(r.presentSentinels()); 2*present <= len(r.sentinels) {
-		return fmt.Errorf("only %d of the %d sentinels answer", present, len(r.sentinels))
+	if present := len(d.presentSentinels()); 2*present <= len(d.sentinels) {
+		return fmt.Errorf("only %d of the %d sentinels answer", present, len(d.sentinels))
 	}
 	if like == nil {
 		return nil
 	}
 	peers := slices.DeleteFunc(slices.Clone(like.peerRows), sentinels.Unreachable)
-	if running := len(peers) + 1; running > len(r.presentSentinels()) {
+	if running := len(peers) + 1; running > len(d.presentSentinels()) {
 		return fmt.Errorf("%d sentinels watch %s, and the task reaches %d: list all of them in --sentinel", running,
-			like.name, len(r.presentSentinels()))
+			like.name, len(d.presentSentinels()))
 	}
 	return nil
 }
@@ -174,13 +173,13 @@ func (r *runner) leaveOutSilentSentinels(p *plan, like *fleet, remedy string) er
 // doubtAdopted asks the operator for confirmation if s is still in the state "adopted", in which it also serves
 // non-cluster clients. when is a phrase for the message that says when those clients start to get MOVED, such as "From
 // the first move on".
-func (r *runner) doubtAdopted(p *plan, s *strictShard, when string) {
+func doubtAdopted(r *runner, p *plan, s *strictShard, when string) {
 	if s.speaker.Info["shard_state"] != stateAdopted {
 		return
 	}
 	p.note("%s still serves Sentinel clients, the front port and plain clients. %s, they get MOVED for the keys of "+
 		"other shards, so every application needs a cluster client", s.name, when)
-	if clients := r.sentinelClients(); clients != "" {
+	if clients := sentinelClients(r.dir); clients != "" {
 		p.note("these clients or front ports are connected to the sentinels now: %s", clients)
 	}
 	p.question = "Do all applications use cluster clients?"
@@ -188,10 +187,10 @@ func (r *runner) doubtAdopted(p *plan, s *strictShard, when string) {
 
 // sentinelClients lists the hosts, names and libraries of the clients connected to the sentinels, except other
 // sentinels and this task. It misses a client that asks for the primary and then disconnects.
-func (r *runner) sentinelClients() string {
+func sentinelClients(d *directory) string {
 	const clientsShown = 10
 	var found []string
-	for _, s := range r.presentSentinels() {
+	for _, s := range d.presentSentinels() {
 		if s.Suspect {
 			continue
 		}
@@ -215,12 +214,12 @@ func (r *runner) sentinelClients() string {
 }
 
 // unchangedPlan returns the plan for a task that has nothing to do. It only prints p's notes and why.
-func (r *runner) unchangedPlan(p *plan, why string) *plan {
+func unchangedPlan(r *runner, p *plan, why string) *plan {
 	return &plan{direct: func(context.Context) error {
 		for _, note := range p.notes {
-			r.say("Note: %s", note)
+			r.ui.Say("Note: %s", note)
 		}
-		r.say("%s", nothingToDo(why))
+		r.ui.Say("%s", nothingToDo(why))
 		return nil
 	}}
 }

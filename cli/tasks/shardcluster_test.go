@@ -12,8 +12,8 @@ func TestTaskEndsOnceTheSentinelsHaveReadTheSlots(t *testing.T) {
 	views := []string{"0-49", "0-99"}
 	var asked atomic.Int64
 	r := quietRunner(t)
-	r.timeout = timeoutDefault
-	r.sentinels = []*remote.Node{fakeNode(t, "sentinel", func(command string) string {
+	r.wait.timeout = timeoutDefault
+	r.dir.sentinels = []*remote.Node{fakeNode(t, "sentinel", func(command string) string {
 		if command != "SENTINEL LOCAL MASTER one" {
 			return "+OK\r\n"
 		}
@@ -21,7 +21,7 @@ func TestTaskEndsOnceTheSentinelsHaveReadTheSlots(t *testing.T) {
 		return "*4\r\n" + bulk("shard-id") + bulk("id") + bulk("shard-slot-ranges") + bulk(ranges)
 	})}
 	owned := slotMap{{Range: slot.Range{Last: 99}, state: slotOwned}}
-	r.awaitNoticed(t.Context(), &strictShard{fleet: &fleet{name: "one"}, id: "id", slotMap: owned})
+	awaitNoticed(t.Context(), r, &strictShard{fleet: &fleet{name: "one"}, id: "id", slotMap: owned})
 	if got := int(asked.Load()); got != len(views) {
 		t.Errorf("the sentinel was asked %d times", got)
 	}

@@ -35,7 +35,7 @@ func noteOtherDatabases(p *plan, primary *remote.Node) {
 
 // noteMisfits adds the commands that a cluster would refuse to the plan. It sums SLOTMAP MISFITS over all servers, as
 // replicas serve reads and any server may have been the primary.
-func (r *runner) noteMisfits(p *plan, f *fleet) error {
+func noteMisfits(r *runner, p *plan, f *fleet) error {
 	const kind, subject, count = 0, 1, 2 // column indexes
 	sums := map[string]map[string]int64{}
 	for _, n := range f.servers() {
@@ -62,7 +62,7 @@ func (r *runner) noteMisfits(p *plan, f *fleet) error {
 		p.doubt("%s: %s", text, listCounts(sums[name]))
 	}
 	if len(sums) == 0 {
-		r.checked("no client has sent a command that a cluster refuses")
+		r.ui.Checked("no client has sent a command that a cluster refuses")
 	}
 	p.note("%s. A job that has not run in that time is not covered", describeCounting(f))
 	return nil

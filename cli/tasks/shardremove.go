@@ -19,9 +19,9 @@ type removal struct {
 	nodeIDs []string
 }
 
-func (r *runner) planShardRemove(ctx context.Context, args []string) (*plan, error) {
+func planShardRemove(ctx context.Context, r *runner, args []string) (*plan, error) {
 	name := args[0]
-	reshaping, err := r.newReshaping(ctx, name, name)
+	reshaping, err := newReshaping(ctx, r, name, name)
 	if err != nil {
 		return nil, err
 	}
@@ -34,7 +34,7 @@ func (r *runner) planShardRemove(ctx context.Context, args []string) (*plan, err
 		return nil, err
 	}
 	p := t.newPlan("Remove the shard " + name)
-	if err := r.leaveOutSilentSentinels(p, t.staying()[0].fleet, "run SENTINEL REMOVE "+name+" on it"); err != nil {
+	if err := r.dir.leaveOutSilentSentinels(p, t.staying()[0].fleet, "run SENTINEL REMOVE "+name+" on it"); err != nil {
 		return nil, err
 	}
 	if err := t.addMoves(p, planTransfers(t.shares(), false)); err != nil {
@@ -43,8 +43,8 @@ func (r *runner) planShardRemove(ctx context.Context, args []string) (*plan, err
 	p.add(t.awaitEmptied, "wait until no other shard depends on %s", name)
 	p.add(t.forget, "have the other shards forget its servers")
 	p.add(t.unwatch, "have the sentinels stop watching it")
-	r.answering(t.staying())
-	r.noteAbsent(p, "when it has returned, run CLUSTER FORGET on it for "+strings.Join(t.nodeIDs, ", "))
+	r.dir.answering(t.staying())
+	r.dir.noteAbsent(p, "when it has returned, run CLUSTER FORGET on it for "+strings.Join(t.nodeIDs, ", "))
 	p.result = func() string {
 		return fmt.Sprintf("%s is removed, and its servers can be stopped: %s. Now %s.", name,
 			remote.Addresses(leaver.servers()), t.describeShares())
@@ -106,7 +106,7 @@ func (t *removal) awaitEmptied(ctx context.Context) error {
 	if others := (&strictCluster{shards: t.staying()}).ownedSlots(); others.Len() < slot.Count {
 		return fmt.Errorf("%s has got %s meanwhile", t.leaving, describeSlots(slot.Every().Without(others)))
 	}
-	t.awaitNoticed(ctx, t.staying()...)
+	awaitNoticed(ctx, t.runner, t.staying()...)
 	return nil
 }
 
@@ -114,7 +114,7 @@ func (t *removal) awaitEmptied(ctx context.Context) error {
 // slots went: FORGET spreads over the bus, and would leave an uninformed node with no owner for them.
 func (t *removal) forget(ctx context.Context) error {
 	for _, visit := range []func(*remote.Node) error{t.checkInformed, t.forgetAt} {
-		if err := t.settle(ctx, func() error { return remote.Each(t.answering(t.staying()), visit) }); err != nil {
+		if err := t.wait.settle(ctx, func() error { return remote.Each(t.dir.answering(t.staying()), visit) }); err != nil {
 			return err
 		}
 	}
@@ -148,8 +148,8 @@ func (t *removal) forgetAt(n *remote.Node) error {
 }
 
 func (t *removal) unwatch(ctx context.Context) error {
-	return t.settle(ctx, func() error {
-		return remote.Each(t.presentSentinels(), func(s *remote.Node) error {
+	return t.wait.settle(ctx, func() error {
+		return remote.Each(t.dir.presentSentinels(), func(s *remote.Node) error {
 			if err := s.Order("SENTINEL", "REMOVE", t.leaving); !notWatched(err) {
 				return err
 			}

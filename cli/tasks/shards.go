@@ -9,7 +9,6 @@ import (
 
 	"valkey/cli/remote"
 	"valkey/cli/retry"
-	"valkey/cli/sentinels"
 	"valkey/frontend/resp"
 	"valkey/internal/slot"
 )
@@ -135,8 +134,8 @@ func (c *strictCluster) checkKnownTo(s *strictShard) error {
 
 // readShard reads the shard name from the first of its servers that answers. It returns nil and no error for a fleet
 // without a slot map.
-func (r *runner) readShard(name string) (*strictShard, error) {
-	f, err := r.locate(name)
+func readShard(d *directory, name string) (*strictShard, error) {
+	f, err := d.locate(name)
 	if err != nil {
 		return nil, err
 	}
@@ -169,36 +168,14 @@ func (f *fleet) shardAt(n *remote.Node) (*strictShard, error) {
 	return s, err
 }
 
-// watchedIfAny is like watched, but accepts sentinels that watch nothing yet. It merges the lists of all sentinels,
-// since SENTINEL MONITOR and REMOVE affect only one at a time.
-func (r *runner) watchedIfAny() (names []string, err error) {
-	answered := false
-	for _, s := range r.presentSentinels() {
-		if answered && s.Suspect {
-			break
-		}
-		v, failure := local(s, "MASTERS")
-		answered = answered || failure == nil
-		err = cmp.Or(err, failure)
-		for _, p := range sentinels.Rows(v) {
-			names = append(names, p["name"])
-		}
-	}
-	if !answered {
-		return nil, err
-	}
-	slices.Sort(names)
-	return slices.Compact(names), nil
-}
-
 // strictClusters reads every primary that the sentinels watch, and returns the clusters among them.
-func (r *runner) strictClusters() (clusters []*strictCluster, unread []error, err error) {
-	names, err := r.watchedIfAny()
+func strictClusters(d *directory) (clusters []*strictCluster, unread []error, err error) {
+	names, err := d.watchedIfAny()
 	if err != nil {
 		return nil, nil, err
 	}
 	for _, name := range names {
-		s, err := r.readShard(name)
+		s, err := readShard(d, name)
 		if err != nil {
 			unread = append(unread, err)
 		}
@@ -221,13 +198,13 @@ func (r *runner) strictClusters() (clusters []*strictCluster, unread []error, er
 // findStrictCluster returns the cluster of the shard name, or the only cluster if name is "". It returns nil and no
 // error if that primary is not a shard, or if none is. If it finds no cluster and a primary cannot be read, it fails,
 // as that primary may be a shard.
-func (r *runner) findStrictCluster(name string) (*strictCluster, error) {
+func findStrictCluster(d *directory, name string) (*strictCluster, error) {
 	if name != "" {
-		if s, err := r.readShard(name); s == nil {
+		if s, err := readShard(d, name); s == nil {
 			return nil, err
 		}
 	}
-	clusters, unread, err := r.strictClusters()
+	clusters, unread, err := strictClusters(d)
 	if name != "" {
 		clusters = slices.DeleteFunc(clusters, func(c *strictCluster) bool { return c.named(name) == nil })
 	}

@@ -76,7 +76,7 @@ func checkStartedAsShard(servers []*remote.Node) error {
 
 // checkBusPorts tries to connect to each server's cluster bus port. A failure only makes the task ask the operator for
 // confirmation, as a firewall may open those ports to the servers alone.
-func (r *runner) checkBusPorts(p *plan, servers []*remote.Node) {
+func checkBusPorts(r *runner, p *plan, servers []*remote.Node) {
 	var closed []string
 	for _, n := range servers {
 		address := net.JoinHostPort(n.Target.Host, n.Info["shard_bus_port"])
@@ -92,7 +92,7 @@ func (r *runner) checkBusPorts(p *plan, servers []*remote.Node) {
 			strings.Join(closed, ", "))
 		return
 	}
-	r.checked("every server has the directives of a shard, and its bus port is open")
+	r.ui.Checked("every server has the directives of a shard, and its bus port is open")
 }
 
 // databasesWithKeys returns the number of keys by database, from a server's info.

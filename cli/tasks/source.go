@@ -36,7 +36,7 @@ type pick struct {
 // chooseSource sets p.source. It prefers an up-to-date replica, then the primary, then any replica with data. It waits
 // for the first choice until the duration briefTrouble has passed.
 func (p *pick) chooseSource() error {
-	f, err := p.locate(p.name)
+	f, err := p.dir.locate(p.name)
 	if err != nil {
 		return err
 	}
@@ -54,7 +54,7 @@ func (p *pick) chooseSource() error {
 		next.mayBeStale = true
 	}
 	planned := p.source.Node != nil
-	if next.mayBeStale && (patient || planned && !p.source.mayBeStale && !p.yes) {
+	if next.mayBeStale && (patient || planned && !p.source.mayBeStale && !p.ui.Yes) {
 		return errors.New(next.caveat)
 	}
 	p.source = next

@@ -19,7 +19,7 @@ func (b *backup) pickShards() error {
 	}
 	for _, s := range b.scope.cluster.shards {
 		if s.speaker.Info.Int("shard_superseded_slots") > 0 {
-			b.caveat("%s hides superseded keys, which the backup leaves out: status says how to save them", s.name)
+			b.ui.Caveat("%s hides superseded keys, which the backup leaves out: status says how to save them", s.name)
 		}
 		if !s.owned().Empty() {
 			b.picks = append(b.picks, &pick{backup: b, name: s.name})
@@ -37,7 +37,7 @@ func (b *backup) fetchShards(ctx context.Context, to io.Writer) error {
 		if !errors.Is(err, errMoved) || try == triesMax {
 			return err
 		}
-		b.say("      slots have moved, so the shards are copied again")
+		b.ui.Say("      slots have moved, so the shards are copied again")
 	}
 }
 
@@ -50,7 +50,7 @@ func (b *backup) tryShards(ctx context.Context, to io.Writer) error {
 	for i, p := range b.picks {
 		servers[i] = p.source.Node
 	}
-	parts, err := b.fetchAll(ctx, servers, scratch)
+	parts, err := b.files.fetchAll(ctx, servers, scratch)
 	if err != nil {
 		return err
 	}
@@ -64,7 +64,7 @@ func (b *backup) tryShards(ctx context.Context, to io.Writer) error {
 			return fmt.Errorf("%s: %w", p.name, err)
 		}
 	}
-	return b.merge(ctx, parts, to)
+	return b.files.merge(ctx, parts, to)
 }
 
 // complete checks the dump that was fetched for a shard. If the server sent nothing at all, it first retries with
@@ -72,7 +72,7 @@ func (b *backup) tryShards(ctx context.Context, to io.Writer) error {
 func (p *pick) complete(ctx context.Context, part *fetched) error {
 	if info, err := part.file.Stat(); part.err != nil && err == nil && info.Size() == 0 {
 		if part.err = p.fetchFromAny(ctx, part.file); part.err == nil {
-			part.err = p.checkInput(ctx, part.input)
+			part.err = p.files.checkInput(ctx, part.input)
 		}
 	}
 	if part.err != nil {

@@ -50,11 +50,11 @@ func (all changes) guardWrites(r *runner) {
 		if c.isWatched = err == nil; c.isWatched {
 			watched = append(watched, c)
 		} else {
-			r.caveat("%s takes no writes now, so the task does not watch them: %v", c.fleet.name, err)
+			r.ui.Caveat("%s takes no writes now, so the task does not watch them: %v", c.fleet.name, err)
 		}
 	}
 	if len(watched) > 0 {
-		r.guardWrites("the cluster", func() error { return watched.each((*change).checkWrites) })
+		r.wait.guardWrites("the cluster", func() error { return watched.each((*change).checkWrites) })
 	}
 }
 
@@ -62,7 +62,7 @@ func (all changes) guardWrites(r *runner) {
 func (all changes) onEach(do func(*change, context.Context) error) func(context.Context) error {
 	return func(ctx context.Context) error {
 		for _, c := range all {
-			if err := c.settle(ctx, c.healthy); err != nil {
+			if err := c.wait.settle(ctx, c.healthy); err != nil {
 				return err
 			}
 			if err := do(c, ctx); err != nil {
@@ -88,7 +88,7 @@ func (c *change) setOnReplicas(ctx context.Context) error {
 		if err := c.set(ctx, n); err != nil {
 			return err
 		}
-		return c.settle(ctx, c.healthy)
+		return c.wait.settle(ctx, c.healthy)
 	})
 }
 
@@ -101,7 +101,7 @@ func (c *change) setOnPrimary(ctx context.Context) error {
 	if err := c.set(ctx, c.fleet.primary); err != nil || !c.isWatched {
 		return err
 	}
-	return c.awaitWithin(ctx, c.maxStall, c.checkWrites)
+	return c.wait.within(ctx, c.wait.maxStall, c.checkWrites)
 }
 
 func (c *change) rewriteAll(ctx context.Context) error {

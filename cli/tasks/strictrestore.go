@@ -27,7 +27,7 @@ func (s *restore) planShards(ctx context.Context, within scope, b *clusterBackup
 	case alone != nil:
 		shards = []*shard{alone}
 		subject, save = "the shard "+alone.name, s.onAll((*upload).copyPrimary)
-		s.caveat("the file is of this shard alone, and the other shards stay as they are")
+		s.ui.Caveat("the file is of this shard alone, and the other shards stay as they are")
 	default:
 		if err := b.checkCoverage(shards); err != nil {
 			return nil, err
@@ -84,7 +84,7 @@ func (s *restore) shardOfDump(b *clusterBackup, shards []*shard) (*shard, error)
 		return nil, nil
 	}
 	from := shards[i]
-	if s.Group.Name() == from.name {
+	if s.dir.group.Name() == from.name {
 		return from, nil
 	}
 	if slices.ContainsFunc(shards, func(other *shard) bool { return other != from && keysOf(other.primary) > 0 }) {
@@ -104,7 +104,7 @@ func (d *shardDump) isOfShard(slots *slot.Set) bool {
 func (s *restore) prepareUploads(ctx context.Context, b *clusterBackup, shards []*shard) (keys uint64, err error) {
 	shares := make([]*slot.Set, len(shards))
 	for i, to := range shards {
-		if to.primary.Info.Int("shard_superseded_slots") > 0 && !s.noSave {
+		if to.primary.Info.Int("shard_superseded_slots") > 0 && !s.opts.noSave {
 			return 0, fmt.Errorf("%s hides superseded keys, which the replaced data would lack: status says how to save "+
 				"and remove them, and --no-save gives them up", to.name)
 		}
@@ -150,7 +150,7 @@ func (s *restore) keepsShards(planned []*shard) error {
 
 // copyShards saves the data of all primaries as one dump, like a backup.
 func (s *restore) copyShards(ctx context.Context) error {
-	parts, err := s.fetchAll(ctx, s.primaries(), filepath.Dir(s.replaced))
+	parts, err := s.files.fetchAll(ctx, s.primaries(), filepath.Dir(s.replaced))
 	if err != nil {
 		return err
 	}
@@ -167,10 +167,10 @@ func (s *restore) copyShards(ctx context.Context) error {
 		return err
 	}
 	defer d.drop()
-	if err := s.merge(ctx, parts, d); err != nil {
+	if err := s.files.merge(ctx, parts, d); err != nil {
 		return err
 	}
-	if _, err := s.verify(ctx, d.Name(), d); err != nil {
+	if _, err := s.files.verify(ctx, d.Name(), d); err != nil {
 		return err
 	}
 	return d.install()

@@ -12,12 +12,12 @@ import (
 // forgetOnBus sends every node of a strict cluster a CLUSTER FORGET for each retired server of the shard a.name, and
 // returns those servers' addresses. It does nothing for a fleet that is not a shard.
 func (a *automation) forgetOnBus(ctx context.Context) (forgotten []string, err error) {
-	c, err := a.clusterOf(a.name)
+	c, err := clusterOf(a.dir, a.name)
 	if c == nil {
 		return nil, err
 	}
 	var retired []sentinels.Row
-	if err := a.await(ctx, func() (err error) {
+	if err := a.wait.until(ctx, func() (err error) {
 		retired, err = a.retiredNodes()
 		return err
 	}); err != nil {
@@ -25,7 +25,7 @@ func (a *automation) forgetOnBus(ctx context.Context) (forgotten []string, err e
 	}
 	for _, row := range retired {
 		forgotten = append(forgotten, row.Addr())
-		if a.dryRun {
+		if a.opts.dryRun {
 			continue
 		}
 		for _, s := range c.shards {
@@ -51,7 +51,7 @@ func forgetNode(n *remote.Node, id string) error {
 // retiredNodes returns the nodes that CLUSTER SHARDS lists in the shard, but that are not in --servers, linked to the
 // primary or reachable by the sentinel.
 func (a *automation) retiredNodes() (retired []sentinels.Row, err error) {
-	f, err := a.locate(a.name)
+	f, err := a.dir.locate(a.name)
 	if err != nil {
 		return nil, err
 	}
@@ -61,7 +61,7 @@ func (a *automation) retiredNodes() (retired []sentinels.Row, err error) {
 	staying := append(slices.Clone(a.declared), f.primary)
 	for _, row := range f.primary.Info.Replicas() {
 		if row.Int("port") != 0 {
-			staying = append(staying, a.server(row))
+			staying = append(staying, a.dir.server(row))
 		}
 	}
 	for i, row := range f.replicaRows {

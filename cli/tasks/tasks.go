@@ -47,45 +47,45 @@ type task struct {
 	options string
 	// text is the description in the manual.
 	text string
-	plan func(r *runner, ctx context.Context, args []string) (*plan, error)
+	plan planner
 }
 
 var all = []task{
-	{"backup", "FILE", "--keep --yes", "Save a verified dump from a replica that is up to date, or else from the best " +
-		"server that answers. The file appears whole or not at all. With --keep, FILE is a folder; - is standard output.",
-		(*runner).planBackup},
-	{"restore", "FILE", restoreOptions, "Replace the fleet's data by a dump, after saving the present data. " +
-		"Writes are refused until all replicas have the dump. FILE may be packed by gzip or zstd; - is standard input. " +
-		"With --keys or --database it restores only those keys, while clients go on, and also works without --sentinel.",
-		(*runner).planRestore},
+	{"backup", "FILE", "--keep --shard --yes", "Save a verified dump from a replica that is up to date, or else from " +
+		"the best server that answers. The file appears whole or not at all. With --keep, FILE is a folder; - is " +
+		"standard output.", planBackup},
+	{"restore", "FILE", restoreOptions + " --shard", "Replace the fleet's data by a dump, after saving the present " +
+		"data. Writes are refused until all replicas have the dump. FILE may be packed by gzip or zstd; - is standard " +
+		"input. With --keys or --database it restores only those keys, while clients go on, and also works without " +
+		"--sentinel.", planRestore},
 	{"configure", "NAME VALUE", "--max-stall --yes", "Change a directive on all servers that answer and in their " +
-		"files, or on none. A value that stops writes is refused or undone.", (*runner).planConfig},
+		"files, or on none. A value that stops writes is refused or undone.", planConfig},
 	{"config set", "NAME VALUE", "--max-stall --yes", "Like configure, but it asks nothing without a terminal. " +
-		"CONFIG SET in capitals goes to the primary alone.", (*runner).planConfigSet},
+		"CONFIG SET in capitals goes to the primary alone.", planConfigSet},
 	{"rotate-password", "", "--finish --for --password-file --sentinel-password-file --yes", "Add a new password, and " +
 		"have replicas and sentinels use it. It comes from VALKEYCLI_NEW_AUTH and VALKEYCLI_NEW_SENTINEL_AUTH, a file or " +
-		"a prompt. When all clients have it, run the task again with --finish.", (*runner).planRotation},
+		"a prompt. When all clients have it, run the task again with --finish.", planRotation},
 	{"rolling", "", rollingOptions, "Run a command for one machine at a time. The primary's comes last, " +
-		"after a coordinated failover.", (*runner).planRolling},
+		"after a coordinated failover.", planRolling},
 	{"check", "", "", "Rehearse a failover, and show which server could replace which, with the error and the remedy " +
-		"for each gap. It changes nothing, and exits with 1 if there is a gap.", (*runner).planCheck},
+		"for each gap. It changes nothing, and exits with 1 if there is a gap.", planCheck},
 	{"upgrade-check", "", "", "Name the users, indexes, JSON paths and module settings that behave otherwise after an " +
-		"upgrade, each with the line that restores it. It changes nothing.", (*runner).planUpgradeCheck},
+		"upgrade, each with the line that restores it. It changes nothing.", planUpgradeCheck},
 	{"shard adopt", "NAME", "--yes", "Make a strict fleet the only shard of a strict cluster, in place. It first names " +
 		"what clients do that a cluster refuses. Sentinel clients and the front port keep working until slots move.",
-		(*runner).planShardAdopt},
+		planShardAdopt},
 	{"shard add", "NAME HOST:PORT...", "--auth-user --auth-pass-file --yes", "Make empty servers a shard, which the " +
 		"sentinels watch like the other shards. The first shard gets all slots, and a later one none until rebalance.",
-		(*runner).planShardAdd},
+		planShardAdd},
 	{"rebalance", "", "--yes", "Move slots until all shards have equal shares, while clients go on. After an " +
-		"interruption, run it again.", (*runner).planRebalance},
+		"interruption, run it again.", planRebalance},
 	{"shard remove", "NAME", "--yes", "Move a shard's slots to the others, and take it out of the cluster and the " +
-		"sentinels' care.", (*runner).planShardRemove},
+		"sentinels' care.", planShardRemove},
 	{"set-aside list", "", "", "List the data that servers have set aside, because it may hold acknowledged writes that " +
-		"the primary lacks. The set-aside tasks also work on one server, without --sentinel.", (*runner).planKeptList},
+		"the primary lacks. The set-aside tasks also work on one server, without --sentinel.", planKeptList},
 	{"set-aside dump", "NAME FILE", "", "Make a dump of such an item, which restore takes. An item with only the last " +
-		"writes gives the present data, with the keys of those writes as they were.", (*runner).planKeptDump},
-	{"set-aside delete", "NAME", "--yes", "Delete such an item.", (*runner).planKeptDelete},
+		"writes gives the present data, with the keys of those writes as they were.", planKeptDump},
+	{"set-aside delete", "NAME", "--yes", "Delete such an item.", planKeptDelete},
 	{"wait-healthy", "", "--servers", "Wait until any one machine could stop, and every sentinel reaches all listed " +
 		"servers and sentinels.", automated((*automation).waitHealthy)},
 	{"check-ready", "HOST:PORT", "", "Succeed if that server serves its data, and the sentinels have it as the primary " +
@@ -111,6 +111,8 @@ type settings struct {
 	deleteExtra, fromSetAside bool
 
 	serverList, founder string
+
+	shard string
 
 	authUser, authPassFile string
 }
@@ -148,6 +150,15 @@ func table() options.Table[settings] {
 				if s.keep, err = strconv.Atoi(value); err != nil || s.keep <= 0 {
 					return errKeep
 				}
+				return nil
+			}},
+		{Names: "--shard", Value: "<name>", Text: "backup, restore: only this shard of a strict cluster. The others stay " +
+			"as they are, and may be down.",
+			Set: func(s *settings, value string) error {
+				if value == "" || s.shard != "" { // An empty variable in a script must not select all shards.
+					return errors.New("--shard takes the name of one shard")
+				}
+				s.shard = value
 				return nil
 			}},
 		{Names: "--save-to", Value: "<file>", Text: "restore: where the replaced data goes; by default beside FILE.",
@@ -326,7 +337,7 @@ func (t *task) carryOut(words []string, shell Shell) (err error) {
 	defer r.close()
 	defer func() { r.lease.release(err) }()
 	// While planning, a signal may just kill the process: there is nothing to clean up.
-	p, err := t.plan(r, context.Background(), args)
+	p, err := t.plan(context.Background(), r, args)
 	if err != nil {
 		return fmt.Errorf("%s: %w\nNothing was changed", t.name, err)
 	}

@@ -46,24 +46,6 @@ func TestWordsThatOnlyLookLikeATaskGetACaution(t *testing.T) {
 	}
 }
 
-func TestRestoreRefusesAnAppendOnlyFile(t *testing.T) {
-	const dump = "REDIS0009\xff\x00\x00\x00\x00\x00\x00\x00\x00"
-	const command = "*2\r\n$3\r\nDEL\r\n$1\r\nk\r\n"
-	file := filepath.Join(t.TempDir(), "file")
-	for text, refused := range map[string]bool{
-		dump: false, dump + strings.Repeat("a1", 20): false,
-		dump + command: true, dump + "#TS:1\r\n" + command: true, command: true,
-	} {
-		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		_, err := quietRunner(t).openInput(t.Context(), file, t.TempDir())
-		if (err != nil) != refused || refused && !strings.Contains(err.Error(), "append-only") {
-			t.Errorf("%q: %v", text, err)
-		}
-	}
-}
-
 func TestBadWordsAreRefusedWithoutShowingThem(t *testing.T) {
 	for line, want := range map[string]string{
 		"rotate-password hunter2":            "usage: rotate-password",
@@ -111,27 +93,9 @@ func TestPasswordFiles(t *testing.T) {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		got, _, err := (&runner{settings: settings{passwordFile: file}}).newPasswords()
+		got, _, err := newPasswords(newRunner(Shell{}, settings{passwordFile: file}))
 		if (err != nil) != (want == "") || err == nil && got != want {
 			t.Errorf("%.20q gives %.20q, %v", text, got, err)
 		}
-	}
-}
-
-func TestDraftsOfOneFileExcludeEachOther(t *testing.T) {
-	name := filepath.Join(t.TempDir(), "b.rdb")
-	if err := os.WriteFile(name+".partial", []byte("of a killed run"), 0o644); err != nil {
-		t.Fatal(err)
-	}
-	d, err := newDraft(name)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := newDraft(name); err == nil {
-		t.Error("a second draft takes the place of the first")
-	}
-	d.drop()
-	if left, _ := filepath.Glob(name + "*"); len(left) > 0 {
-		t.Errorf("%v is left", left)
 	}
 }

@@ -14,7 +14,7 @@ import (
 func (t *rolling) findUnseen(watched, chosen []string) error {
 	var refusals []error
 	for _, name := range watched {
-		f, err := t.locate(name)
+		f, err := t.dir.locate(name)
 		if err != nil {
 			return err
 		}
@@ -43,10 +43,10 @@ func (t *rolling) noteUnseen(p *plan) {
 // They must have seen each replica linked to its primary since the operator's last command ended.
 func (t *rolling) look(name string) (*fleet, error) {
 	if !slices.Contains(t.unseen, name) {
-		return t.survey(name)
+		return survey(t.dir, name, policy{})
 	}
 	sinceMs := time.Since(t.commandEnded).Milliseconds()
-	f, err := t.locate(name)
+	f, err := t.dir.locate(name)
 	if err != nil {
 		return nil, err
 	}
@@ -55,5 +55,5 @@ func (t *rolling) look(name string) (*fleet, error) {
 			return nil, fmt.Errorf("%s has yet to see %s follow its primary", f.asked, row.Addr())
 		}
 	}
-	return f, remote.Each(t.sentinels, func(s *remote.Node) error { return t.checkSentinel(f, s) })
+	return f, remote.Each(t.dir.sentinels, func(s *remote.Node) error { return checkSentinel(t.dir, f, s, policy{}) })
 }

@@ -24,14 +24,14 @@ var ErrUpgradeChanges = errors.New("an upgrade changes what is listed above; see
 
 var errIncomplete = errors.New("the check is incomplete")
 
-func (r *runner) planUpgradeCheck(ctx context.Context, _ []string) (*plan, error) {
-	names, err := r.chosen()
+func planUpgradeCheck(ctx context.Context, r *runner, _ []string) (*plan, error) {
+	names, err := r.dir.chosen()
 	if err != nil {
 		return nil, err
 	}
 	var missing error
-	if slices.ContainsFunc(names, r.isKnownShard) {
-		if names, missing = r.chosenWithShards(ctx); len(names) == 0 {
+	if slices.ContainsFunc(names, func(name string) bool { return isKnownShard(r.dir, name) }) {
+		if names, missing = chosenWithShards(ctx, r); len(names) == 0 {
 			return nil, missing
 		}
 	}
@@ -41,14 +41,14 @@ func (r *runner) planUpgradeCheck(ctx context.Context, _ []string) (*plan, error
 			check.gap("a part of the cluster", missing)
 		}
 		for _, name := range names {
-			if f, err := r.locate(name); err != nil {
+			if f, err := r.dir.locate(name); err != nil {
 				check.gap("the servers of "+name, err)
 			} else {
 				check.add(f.servers())
 			}
 		}
 		for _, paragraph := range check.report() {
-			r.say("%s", paragraph)
+			r.ui.Say("%s", paragraph)
 		}
 		switch {
 		case len(check.gaps) > 0:
@@ -56,7 +56,7 @@ func (r *runner) planUpgradeCheck(ctx context.Context, _ []string) (*plan, error
 		case len(check.findings) > 0:
 			return ErrUpgradeChanges
 		}
-		r.say("Checked %s: an upgrade changes no user, index, JSON path or module setting.",
+		r.ui.Say("Checked %s: an upgrade changes no user, index, JSON path or module setting.",
 			report.Count(check.asked, "server"))
 		return nil
 	}}, nil

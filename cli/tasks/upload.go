@@ -62,7 +62,7 @@ func (u *upload) prepare() error {
 	}
 	fits, err := primary.Repeatable("LOADRDB", "FITS", strconv.FormatInt(u.input.memory(), 10))
 	u.canStage = err == nil
-	u.staged = u.inPlace || u.canStage && fits.Int == 0
+	u.staged = u.opts.inPlace || u.canStage && fits.Int == 0
 	switch {
 	case err != nil && !lacksStep(err):
 		return err
@@ -136,7 +136,7 @@ func (u *upload) diskNeed(n *remote.Node, _ int64) int64 {
 
 // checkDisks fails with a list of the servers that lack the disk space for the new data.
 func (u *upload) checkDisks() error {
-	short, err := u.shortDisks(u.fleet.servers(), spaceForData, u.diskNeed)
+	short, err := shortDisks(u.runner, u.fleet.servers(), spaceForData, u.diskNeed)
 	if short == "" {
 		return err
 	}
@@ -188,7 +188,7 @@ func (u *upload) refresh() error {
 }
 
 func (u *upload) awaitState(ctx context.Context, state string) error {
-	return u.await(ctx, func() error {
+	return u.wait.until(ctx, func() error {
 		switch err := u.refresh(); {
 		case err != nil:
 			return retry.Final(err)
@@ -212,8 +212,8 @@ func (u *upload) load(ctx context.Context) error {
 		return err
 	}
 	u.end()
-	u.say("Note: the file does not fit beside the data. In place, %s %s", u.fleet.primary, inPlaceCost)
-	if err := u.confirm(ctx, "Replace the data in place?"); err != nil {
+	u.ui.Say("Note: the file does not fit beside the data. In place, %s %s", u.fleet.primary, inPlaceCost)
+	if err := u.ui.Confirm(ctx, "Replace the data in place?"); err != nil {
 		return err
 	}
 	u.staged = true
@@ -229,7 +229,7 @@ func (u *upload) transfer(ctx context.Context) error {
 	if _, err := u.owner.Do("LOADRDB", step, strconv.FormatInt(u.input.Bytes, 10)); err != nil {
 		return err
 	}
-	from := &meter{r: u.runner, ctx: ctx, from: whole(u.input.file), verb: "sent"}
+	from := u.ui.Meter(ctx, whole(u.input.file), "sent")
 	part := make([]byte, partBytes)
 	for left := u.input.Bytes; left > 0; left -= int64(len(part)) {
 		part = part[:min(left, partBytes)]
@@ -244,7 +244,7 @@ func (u *upload) transfer(ctx context.Context) error {
 }
 
 func (u *upload) sendPart(ctx context.Context, part string) error {
-	return u.await(ctx, func() error {
+	return u.wait.until(ctx, func() error {
 		switch taken, err := u.send("APPEND", part); {
 		case err != nil:
 			return retry.Final(err)
@@ -267,7 +267,7 @@ func (u *upload) holdWrites(context.Context) error {
 func (u *upload) awaitCommit(ctx context.Context) error {
 	err := u.awaitState(ctx, "committed")
 	if warning := u.status["warning"]; err == nil && warning != "" {
-		u.say("Note: %s", warning)
+		u.ui.Say("Note: %s", warning)
 	}
 	return err
 }
@@ -278,10 +278,10 @@ func (u *upload) copyPrimary(ctx context.Context) error {
 		return err
 	}
 	defer d.drop()
-	if err := u.fetch(ctx, u.fleet.primary, d); err != nil {
+	if err := u.files.fetch(ctx, u.fleet.primary, d); err != nil {
 		return err
 	}
-	copied, err := u.verify(ctx, d.Name(), d)
+	copied, err := u.files.verify(ctx, d.Name(), d)
 	if err != nil {
 		return err
 	}
@@ -294,7 +294,7 @@ func (u *upload) copyPrimary(ctx context.Context) error {
 }
 
 func (u *upload) saveOnReplicas(ctx context.Context) error {
-	return remote.Each(u.fleet.replicas, func(n *remote.Node) error { return u.writeFiles(ctx, n) })
+	return remote.Each(u.fleet.replicas, func(n *remote.Node) error { return writeFiles(ctx, u.wait, n) })
 }
 
 func (u *upload) end() {

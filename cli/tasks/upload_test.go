@@ -25,7 +25,7 @@ func TestRestoreNeedsRoomOnEveryDisk(t *testing.T) {
 			"COMMAND INFO": "*1\r\n*1\r\n+loadrdb", "LOADRDB FITS": ":1", "LOADRDB " + spaceForData: c.reply,
 		})
 		u := &upload{runner: quietRunner(t), fleet: &fleet{primary: server}}
-		u.inPlace = c.staged
+		u.opts.inPlace = c.staged
 		u.input = &input{dump: &dump{Report: &rdbcheck.Report{}}}
 		u.input.Bytes = 1000
 		if err := u.prepare(); (err != nil) != c.refused {
@@ -42,7 +42,7 @@ func TestRestoreAsksBeforeItLoadsInPlace(t *testing.T) {
 		})
 		u := &upload{runner: quietRunner(t), fleet: &fleet{primary: primary}, canStage: true}
 		u.input = &input{dump: &dump{Report: &rdbcheck.Report{}}}
-		u.yes = consent
+		u.ui.Yes = consent
 		err := u.load(t.Context())
 		u.end()
 		if !strings.Contains(fmt.Sprint(err), want) {
@@ -63,7 +63,7 @@ func TestRestoreGivesUpOnFailingSyncs(t *testing.T) {
 	})
 	replica := fakeNode(t, "server", func(string) string { return bulk("role:slave\r\nmaster_sync_in_progress:1\r\n") })
 	u := &upload{runner: quietRunner(t), fleet: &fleet{primary: primary, replicas: []*remote.Node{replica}}}
-	u.timeout, u.status = time.Hour, map[string]string{"replid": "new"}
+	u.wait.timeout, u.status = time.Hour, map[string]string{"replid": "new"}
 	if err := u.awaitCopies(t.Context()); err == nil || !strings.Contains(err.Error(), "full syncs keep failing") {
 		t.Errorf("the task ends with: %v", err)
 	}
@@ -78,7 +78,7 @@ func committedUpload(t *testing.T, neededReplicas string, replicas ...*remote.No
 	u := &upload{runner: quietRunner(t), fleet: &fleet{primary: primary, replicas: replicas}}
 	u.input = &input{dump: &dump{Report: &rdbcheck.Report{}}}
 	u.input.Bytes = 1000
-	u.timeout = time.Hour
+	u.wait.timeout = time.Hour
 	u.status = map[string]string{"replid": "new"}
 	return u
 }
@@ -89,8 +89,8 @@ func TestRestoreMeetsADiskThatHasFilled(t *testing.T) {
 		u := committedUpload(t, needed, full, fakeServer(t, "master_link_status:up master_replid:new", nil))
 		err := u.awaitCopies(t.Context())
 		namesDisk := strings.Contains(fmt.Sprint(err), full.String()+" has 999 bytes free on its disk")
-		if namesDisk == goesOn || slices.Contains(u.absent, full) != goesOn || (u.checkStranded() == nil) != goesOn {
-			t.Errorf("with %s needed replicas: %v, and %v are left out", needed, err, u.absent)
+		if namesDisk == goesOn || slices.Contains(u.dir.absent, full) != goesOn || (u.checkStranded() == nil) != goesOn {
+			t.Errorf("with %s needed replicas: %v, and %v are left out", needed, err, u.dir.absent)
 		}
 	}
 }
@@ -143,11 +143,11 @@ func TestShortStallLimitsTheWaitForAReplica(t *testing.T) {
 	u := committedUpload(t, "0", replica)
 	u.owner = fakeServer(t, "", nil)
 	s := &restore{runner: u.runner, uploads: []*upload{u}}
-	s.maxStall = 4 * time.Second
+	s.wait.maxStall = 4 * time.Second
 	must(t, s.holdWrites(t.Context()))
 	held := replica.Patience
 	must(t, s.release(t.Context()))
-	if held == 0 || held >= s.maxStall || replica.Patience != 0 {
+	if held == 0 || held >= s.wait.maxStall || replica.Patience != 0 {
 		t.Errorf("a replica may take %s during the hold, and %s after it", held, replica.Patience)
 	}
 }

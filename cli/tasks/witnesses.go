@@ -19,13 +19,13 @@ type witnesses []view
 
 // askWitnesses asks all sentinels concurrently for their view of the primary name, and returns at least one view or an
 // error. It drops the views of sentinels without a majority, unless none has one.
-func (r *runner) askWitnesses(name string) (all witnesses, first error) {
+func askWitnesses(d *directory, name string) (all witnesses, first error) {
 	type answer struct {
 		view view
 		err  error
 	}
-	answers := make(chan answer, len(r.sentinels))
-	for _, s := range r.sentinels {
+	answers := make(chan answer, len(d.sentinels))
+	for _, s := range d.sentinels {
 		own := s.Another()
 		go func() { // The goroutine owns its connection, whose timeouts end it.
 			defer own.Close()
@@ -38,7 +38,7 @@ func (r *runner) askWitnesses(name string) (all witnesses, first error) {
 		}()
 	}
 	limit := time.After(witnessMax)
-	for left := len(r.sentinels); left > 0; left-- {
+	for left := len(d.sentinels); left > 0; left-- {
 		select {
 		case a := <-answers:
 			first = cmp.Or(first, a.err)
