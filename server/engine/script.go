@@ -53,11 +53,16 @@ func (p *Parts) ScriptUsage() ScriptUsage {
 // Script runs the commands that a script calls, through a client without a connection that has the permissions of the
 // script's caller.
 type Script struct {
+	// Name is the script's SHA-1 or the function's name.
+	Name       string
+	IsFunction bool
 	// ReadOnly refuses every command that writes or may replicate.
 	ReadOnly  bool
 	AllowsOOM bool
 	// CrossSlot lets the script's keys lie in several hash slots.
 	CrossSlot bool
+	// Strayed is true once this run has been counted for using keys outside the slot of its declared ones.
+	Strayed bool
 	// Wrote is true once the script has called a write command. Its later writes then skip the checks of the server's
 	// state, since a script cannot be undone.
 	Wrote bool
@@ -74,6 +79,7 @@ func (s *Script) Begin(c *Call) {
 	s.begin(c)
 	s.script = s
 	s.Wrote = false
+	s.Strayed = false
 	s.Muted = 0
 }
 

@@ -13,7 +13,7 @@ import (
 // Misfit is a kind of client request that works in a fleet, but will fail once the fleet becomes a cluster.
 type Misfit struct {
 	Kind    string
-	Subject string // Subject is a command's name, or a database's number.
+	Subject string // Subject is a command, a script, a function, or a database's number.
 }
 
 // The kinds of Misfit.
@@ -25,10 +25,13 @@ const (
 )
 
 // misfits counts the requests that would fail in a cluster (see Misfit), on a node of a strict cluster that has no slot
-// map yet. The maps stay small, since Misfit.Subject is only ever a command name or a database number.
+// map yet.
 type misfits struct {
+	// counts and databases stay small, since their subjects are only ever command names and database numbers.
 	counts    map[Misfit]int64
 	databases map[int]int64
+	// strays begins anew with the slot map, and goes on while the shard has all slots.
+	strays strays
 }
 
 func (m *misfits) count(kind, subject string) {
@@ -62,6 +65,9 @@ type MisfitCount struct {
 // RESETSTAT.
 func (r *Router) Misfits() (all []MisfitCount) {
 	for misfit, count := range r.misfits.counts {
+		all = append(all, MisfitCount{misfit, count})
+	}
+	for misfit, count := range r.misfits.strays {
 		all = append(all, MisfitCount{misfit, count})
 	}
 	slices.SortFunc(all, func(a, b MisfitCount) int {

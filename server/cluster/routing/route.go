@@ -66,6 +66,9 @@ func (r *Router) routeNested(c *engine.Call) engine.Verdict {
 		return engine.Proceed()
 	}
 	n, err := r.SlotOf(c)
+	if r.server.States.Any(state.Unsharded | state.SoleShard) {
+		r.misfits.strays.noteNested(c, n, err)
+	}
 	if r.server.States.Any(state.Unsharded) {
 		if err != nil || leavesScriptSlot(c, n) {
 			r.misfits.count(misfitScriptSlots, c.Cmd.FullName)

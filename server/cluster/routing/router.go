@@ -31,6 +31,8 @@ type Router struct {
 	// strict is nil outside a strict cluster.
 	strict  *Strict
 	misfits misfits
+	// unsharded is state.Unsharded as of the last SetStrict.
+	unsharded bool
 
 	// refs is the buffer that keys reuses.
 	refs []command.KeyRef

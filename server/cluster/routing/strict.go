@@ -31,11 +31,18 @@ type Strict struct {
 // commands.
 func (r *Router) SetStrict(s Strict) {
 	r.strict = &s
+	if unsharded := r.server.States.Any(state.Unsharded); unsharded != r.unsharded {
+		r.unsharded = unsharded
+		r.misfits.strays = nil
+	}
 	r.server.Pauses.Recheck()
 }
 
 // routeStrict is route in a strict cluster. n and err are the results of SlotOf.
 func (r *Router) routeStrict(c *engine.Call, n int, err error) engine.Verdict {
+	if len(c.Client.Watched) > 0 && r.server.States.Any(state.Unsharded|state.SoleShard) {
+		r.misfits.strays.noteWatches(c, n)
+	}
 	if r.server.States.Any(state.Unsharded) {
 		if n != NoSlot && r.lacksData() {
 			return engine.Redirect(errNoData)

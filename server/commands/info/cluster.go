@@ -26,11 +26,15 @@ var shardFields = []report.Field[*routing.ShardStatus]{
 	{Name: "shard_superseded_slots", Value: func(s *routing.ShardStatus) any { return s.Superseded }},
 }
 
+// routerFields follow shardFields.
+var routerFields = []field{{"shard_stray_calls", func(r *reading) any { return routing.Of(r.Parts).Strays() }}}
+
 // cluster appends the rows of the Cluster section.
 func cluster(r *reading, b []byte) []byte {
 	b = report.Rows(b, clusterFields, r)
 	if shard := routing.ShardOf(r.Parts); shard != nil {
 		b = report.Rows(b, shardFields, new(shard.Status()))
+		b = report.Rows(b, routerFields, r)
 	}
 	return b
 }

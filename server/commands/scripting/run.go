@@ -54,6 +54,7 @@ func (s *Scripts) runProgram(c *engine.Call, p program, keys int, readOnly bool)
 	c.NoEffect()
 	r := &s.run
 	r.program = p
+	r.Name, r.IsFunction = p.name, p.function
 	r.call = c
 	r.resp = 2
 	r.slow = false
