@@ -76,7 +76,7 @@ func View(server *engine.Parts) *topology.View {
 }
 
 // SetTopology makes v the view to route by. For slots that are no longer served here, it redirects the clients blocked
-// on keys, and unsubscribes clients from shard channels.
+// on keys, invalidates tracked keys, and unsubscribes clients from shard channels.
 func (r *Router) SetTopology(v *topology.View) {
 	old := r.view
 	r.view = v
@@ -88,6 +88,7 @@ func (r *Router) SetTopology(v *topology.View) {
 	moved := *had != *has
 	if moved {
 		r.forgetMoved(had, has)
+		r.server.Tracking.SlotsMoved(had, has)
 		r.server.Front.DropShardChannels(func(channel []byte) bool { return !has.Has(slot.Of(channel)) })
 	}
 	roleChanged := old.Myself.Replica != v.Myself.Replica

@@ -1,9 +1,13 @@
 package watching
 
 import (
+	"slices"
+	"strings"
+
 	"valkey/frontend/command"
 	"valkey/frontend/session"
 	"valkey/internal/integer"
+	"valkey/internal/slot"
 	"valkey/server/engine/audit"
 	"valkey/server/engine/state"
 	"valkey/store"
@@ -145,6 +149,38 @@ func (t *Tracking) SlotFlushed(slot int) {
 	for cursor := t.keys.ScanSlot(slot, 0, emit); cursor != 0; {
 		cursor = t.keys.ScanSlot(slot, cursor, emit)
 	}
+}
+
+// SlotsMoved invalidates what clients may have cached of the slots that this node had and no longer has. That includes
+// absent keys, whose creation only the new owner will see. Nothing records which of those a client in broadcast mode
+// has read, so it is told to empty its cache.
+func (t *Tracking) SlotsMoved(had, has *slot.Set) {
+	if t.front.Trackers.Known == 0 {
+		return
+	}
+	var lost slot.Set
+	for n := range had.All() {
+		if !has.Has(n) {
+			lost.Add(n)
+			t.SlotFlushed(n)
+		}
+	}
+	if lost.Empty() {
+		return
+	}
+	affected := func(prefix string) bool { return !hasHashTag(prefix) || lost.Has(slot.Of([]byte(prefix))) }
+	for cl := range t.front.Clients.All {
+		if cl.Tracking != nil && slices.ContainsFunc(cl.Tracking.Prefixes, affected) {
+			t.message.OfAll(cl.W.Proto)
+			t.front.Invalidate(cl, &t.message)
+		}
+	}
+}
+
+// hasHashTag reports whether all keys that begin with prefix are in one slot.
+func hasHashTag(prefix string) bool {
+	_, rest, _ := strings.Cut(prefix, "{")
+	return strings.Index(rest, "}") > 0
 }
 
 // invalidate notifies the readers of a key, and forgets them until they read the key again.
