@@ -9,7 +9,7 @@ import (
 var tlsDirectives = []string{
 	"tls-cert-file", "tls-key-file", "tls-key-file-pass", "tls-client-cert-file", "tls-client-key-file",
 	"tls-client-key-file-pass", "tls-ca-cert-file", "tls-ca-cert-dir", "tls-auth-clients", "tls-protocols", "tls-ciphers",
-	"tls-ciphersuites", "tls-session-caching", "tls-replication", "tls-cluster",
+	"tls-ciphersuites", "tls-session-caching", "tls-replication",
 	"tls-alt-cert-file", "tls-alt-key-file", "tls-alt-key-file-pass",
 }
 
@@ -17,6 +17,7 @@ var tlsDirectives = []string{
 func (s *Server) watchTLS() {
 	c := s.config
 	c.OnChange(s.certificates.Update, tlsDirectives...)
+	c.OnChange(s.switchBusTLS, "tls-cluster")
 	c.OnChange(s.rebindTLS, "tls-port")
 	c.OnChange(func() error { s.loops.SetAcceptTLSMax(int(c.MaxNewTlsConnectionsPerCycle)); return nil },
 		"max-new-tls-connections-per-cycle")

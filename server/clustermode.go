@@ -40,6 +40,7 @@ func (s *Server) openCluster() error {
 	if !s.config.ClusterEnabled {
 		return nil
 	}
+	s.warnOfPlainBus()
 	router := routing.Attach(s.engine)
 	s.cluster = new(cluster.Node)
 	moving := slotmove.Options{
