@@ -8,8 +8,6 @@ import (
 	"valkey/internal/vfs"
 	"valkey/server/aof"
 	"valkey/server/cluster/routing"
-	"valkey/server/cluster/slotmap"
-	"valkey/server/engine"
 	"valkey/server/persist"
 )
 
@@ -81,7 +79,7 @@ func newRecovering(dir, version, loglevel string) (*Server, error) {
 	s, err := New(Options{Config: c, Version: version, keepsSlots: true})
 	// A slot map in the dump tells restore that the dump is one shard's, and must not empty the other shards.
 	if err == nil {
-		engine.Register[routing.MapHolder](s.engine, new(slotmap.Rules))
+		routing.AttachRecovery(s.engine)
 	}
 	return s, err
 }

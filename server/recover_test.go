@@ -7,9 +7,12 @@ import (
 	"strings"
 	"testing"
 
+	"valkey/frontend/resp"
+	"valkey/internal/slot"
 	"valkey/internal/vfs"
 	"valkey/server"
 	"valkey/server/aof"
+	"valkey/server/cluster/slotmap"
 	"valkey/testenv"
 )
 
@@ -66,5 +69,55 @@ func TestRecoveryGivesTheDataThatWasServedAndNoAdvice(t *testing.T) {
 	}
 	if _, err := recovered(t, logFolder(t, baseOfRedis, writes)); !strings.Contains(fmt.Sprint(err), "#MEANING:") {
 		t.Errorf("a log of an unknown author gives %v", err)
+	}
+}
+
+func TestRecoveryGivesTheKeysThatANodeServed(t *testing.T) {
+	// The key a is in slot 15495, and b in 3300.
+	job := strings.Repeat("1", 40)
+	shard := slotmap.NewShardID("", strings.Repeat("2", 40))
+	other := slotmap.NewShardID(slotmap.ClusterOf(shard), strings.Repeat("3", 40))
+	record := func(n int, state slotmap.State, peer string) string {
+		run := slotmap.Run{Range: slot.Range{First: n, Last: n}, Entry: slotmap.Entry{State: state, Version: 2, Peer: peer}}
+		text := slotmap.Record{Shard: shard, Runs: []slotmap.Run{run}}.String()
+		return string(resp.AppendCommand(nil, "CLUSTER", "SYNCSLOTS", "MAP", text))
+	}
+	logged := func(script string) string { return string(loggedAs(script)) }
+	var (
+		strict   = record(15495, slotmap.Owned, "")
+		begun    = logged("SET a 1; CLUSTER SYNCSLOTS ESTABLISH NAME " + job + " SLOTSRANGE 3300 3300; SET b 1")
+		ended    = logged("CLUSTER SYNCSLOTS FINISH STATE success NAME " + job)
+		failed   = logged("CLUSTER SYNCSLOTS FINISH STATE failed NAME " + job)
+		dropped  = logged("CLUSTER FLUSHSLOT 3300 ASYNC")
+		prepared = strict + begun + record(3300, slotmap.Prepared, other)
+		owned    = record(3300, slotmap.Owned, "")
+		flushed  = logged("FT.CREATE ix SCHEMA n NUMERIC; FLUSHALL; SET a 1")
+	)
+	for name, c := range map[string]struct{ log, want string }{
+		"under way":         {begun, "1 []"},
+		"imported":          {begun + logged("CLUSTER SYNCSLOTS SNAPSHOT-EOF") + ended, "2 []"},
+		"aborted":           {begun + dropped + failed, "1 []"},
+		"given away":        {begun + ended + dropped, "1 []"},
+		"strict, under way": {strict + begun, "1 []"},
+		"undecided":         {prepared + failed, "1 []"},
+		"decided later":     {prepared + failed + owned, "2 []"},
+		"superseded":        {prepared + ended + owned + record(3300, slotmap.Superseded, other), "1 []"},
+		"flushed shard":     {strict + flushed, "1 [ix]"},
+		"flushed fleet":     {flushed, "1 []"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := logFolder(t, baseOf050, "")
+			log := []byte(c.log + logged("FLUSHALL"))
+			if err := os.WriteFile("appendonlydir/appendonly.aof.1.incr.aof", log, 0o600); err != nil {
+				t.Fatal(err)
+			}
+			if output, err := recovered(t, dir); err != nil {
+				t.Fatalf("%v: %s", err, output)
+			}
+			client := testenv.Connect(t, start(t, append([]string{"--dir", dir}, redisNames...)...))
+			if got := fmt.Sprintf("%v %v", client.Do("EXISTS", "a", "b"), client.Do("FT._LIST")); got != c.want {
+				t.Errorf("the dump's keys and indexes are %s, want %s", got, c.want)
+			}
+		})
 	}
 }

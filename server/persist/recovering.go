@@ -8,7 +8,9 @@ import (
 
 	"valkey/internal/clock"
 	"valkey/internal/datafile"
+	"valkey/internal/slot"
 	"valkey/server/aof"
+	"valkey/server/cluster/routing"
 	"valkey/server/engine/observe"
 	"valkey/server/snapshot"
 	"valkey/store"
@@ -23,6 +25,8 @@ type Recovered struct {
 	Keys int
 	// Expired is how many of the Keys have an expiry time that has already passed.
 	Expired int
+	// Unserved counts the keys that are left out, because the cluster node held them without serving their slots.
+	Unserved int
 }
 
 // Recovery says which data Recover saves, and where.
@@ -47,7 +51,9 @@ func (s *Storage) Recover(want Recovery) (got Recovered, err error) {
 			return
 		}
 		aux := s.keepOnly(want.Keys)
+		unserved := s.leaveOut(routing.RecoveryOf(&s.engine.Parts).ReleaseHidden())
 		got = s.count()
+		got.Unserved = unserved
 		o := s.recoveredOptions(want.Dump)
 		o.Aux = append(o.Aux, aux...)
 		// If a release before 0.5.0 may have written the AOF last, omit these fields. The dump then looks like that
@@ -79,6 +85,15 @@ func (s *Storage) keepOnly(keys KeyPattern) []snapshot.Aux {
 		}
 	}
 	return []snapshot.Aux{{Name: rdb.AuxPartial, Value: "1"}, {Name: rdb.AuxPattern, Value: string(keys)}}
+}
+
+// leaveOut deletes the keys of slots, and returns their number.
+func (s *Storage) leaveOut(slots *slot.Set) (keys int) {
+	for n := range slots.All() {
+		keys += s.engine.Keyspace.SlotKeys(n)
+	}
+	s.engine.Keyspace.DropSlots(slots, false, nil)
+	return keys
 }
 
 // Replay is like Recover, but saves nothing.

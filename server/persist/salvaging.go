@@ -7,6 +7,7 @@ import (
 	"io"
 
 	"valkey/server/aof"
+	"valkey/server/cluster/routing"
 	"valkey/server/engine"
 	"valkey/server/repl"
 	"valkey/server/snapshot"
@@ -45,7 +46,14 @@ func (s *Storage) Salvage(logs [][]aof.Extent, dump string, partial bool) (got S
 	s.config.Rdbchecksum = true
 	s.Hold(func() {
 		got.FailedCommands += int64(s.engine.Stats.UnexpectedErrors)
+		// Damage may have swallowed the end of an import. Keys that only the slot map hides stay too, as they may be the
+		// last copy of acknowledged writes.
+		unserved := 0
+		if !partial && got.SkippedBytes == 0 && got.FailedCommands == 0 {
+			unserved = s.leaveOut(routing.RecoveryOf(&s.engine.Parts).Arriving())
+		}
 		got.Recovered = s.count()
+		got.Unserved = unserved
 		o := s.recoveredOptions(dump)
 		if partial {
 			o.Aux = append(o.Aux, s.partialAux(written)...)

@@ -67,13 +67,13 @@ func (s *server) adoptSlotMap(m *slotmap.Map) {
 
 // adoptSlots takes over the slot migrations recorded in a snapshot that has become the data. The engine lock is held.
 func (s *server) adoptSlots(loaded snapshot.Loaded, fromPrimary bool) {
-	mover := routing.MoverOf(&s.engine.Parts)
-	if mover == nil {
+	tracker := routing.ImportTrackerOf(&s.engine.Parts)
+	if tracker == nil {
 		return
 	}
 	imports := make([]slotjob.Stored, len(loaded.Imports))
 	for i, job := range loaded.Imports {
 		imports[i] = slotjob.Stored(job)
 	}
-	mover.Loaded(imports, loaded.Aux[auxOpenSlots], fromPrimary)
+	tracker.Loaded(imports, loaded.Aux[auxOpenSlots], fromPrimary)
 }

@@ -222,7 +222,7 @@ func (r *Registry) awaitIndex(c *engine.Call) engine.Verdict {
 func (r *Registry) flushed(db int) {
 	for _, name := range r.Names(db) {
 		ix := r.Named(db, name)
-		if !r.server.Clustered() || r.Create(db, ix.Schema, false) != nil {
+		if !routing.SharesIndexes(r.server) || r.Create(db, ix.Schema, false) != nil {
 			r.Drop(ix)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"valkey/frontend/resp"
+	"valkey/server/cluster/routing"
 	"valkey/server/search/schema"
 )
 
@@ -190,6 +191,9 @@ func (r *Registry) Databases() []int {
 func (r *Registry) Stamp(db int, v Version) { r.setStamp(db, v.Subject, stamp{v.Ms, v.IsTombstone()}) }
 
 func (r *Registry) setStamp(db int, s Subject, st stamp) {
+	if recovery := routing.RecoveryOf(r.server); recovery != nil {
+		recovery.Stamped = true
+	}
 	if !r.server.Config.ClusterEnabled {
 		return
 	}

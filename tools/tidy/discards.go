@@ -34,7 +34,7 @@ var orderedDiscards = []string{
 	// This reports a restore to modules as a flush. The discard gate has already permitted the restore.
 	"server/modhost.announced",
 	// A load drops only what it has loaded itself.
-	"server/persist.runEmbedded", "server/persist.dropTail", "server/persist.unambiguously",
+	"server/persist.runEmbedded", "server/persist.dropTail", "server/persist.unambiguously", "server/persist.leaveOut",
 	// These empty a private database that holds no data of clients.
 	"server/snapshot.build", "server/engine/watching.Clear",
 	// An operator has reset the node, or another node owns the slots.

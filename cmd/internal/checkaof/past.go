@@ -167,10 +167,17 @@ func (p *past) writeDump(archive *aof.Archive) error {
 	if point.Unix != 0 {
 		p.say("It has the writes up to %s.", aof.FormatTime(point.Unix))
 	}
+	p.sayUnserved(got.Unserved)
 	if got.Expired > 0 {
 		p.say("The deadlines of %d keys have passed by now, so a server will drop those.", got.Expired)
 	}
 	return nil
+}
+
+func (p *past) sayUnserved(keys int) {
+	if keys > 0 {
+		p.say("It leaves out %d keys of slots that this shard did not serve then, as during a move.", keys)
+	}
 }
 
 // checkTarget rejects a dump path that cannot be written or lies among the AOF's files, before any work is done. It

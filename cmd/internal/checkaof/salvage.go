@@ -49,6 +49,7 @@ func (p *past) salvageDump() (err error) {
 		return err
 	}
 	p.say("Wrote %s with %d keys.", p.dump, got.Keys)
+	p.sayUnserved(got.Unserved)
 	if got.SkippedBytes > 0 || got.FailedCommands > 0 {
 		p.say("Warning: %d bytes could not be read, and %d commands failed. Check the data before you rely on it.",
 			got.SkippedBytes, got.FailedCommands)

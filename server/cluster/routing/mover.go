@@ -7,16 +7,29 @@ import (
 	"valkey/server/engine"
 )
 
+// ImportTracker follows the imports that a snapshot, the replication stream or the AOF records. It is the mover, or a
+// Recovery.
+type ImportTracker interface {
+	// Track handles CLUSTER SYNCSLOTS ESTABLISH from the replication stream or the append-only file.
+	Track(args [][]byte) error
+	// Finish is CLUSTER SYNCSLOTS FINISH.
+	Finish(args [][]byte, replayed bool) error
+	// Loaded adopts the imports and open slots that a loaded snapshot lists. openSlots is ignored unless the snapshot came
+	// from this replica's primary.
+	Loaded(imports []slotjob.Stored, openSlots string, fromPrimary bool)
+}
+
+// ImportTrackerOf returns a server's ImportTracker, or nil if it has none.
+func ImportTrackerOf(server *engine.Parts) ImportTracker {
+	return engine.Feature[ImportTracker](server)
+}
+
 // Mover is what commands and snapshots need from the code that moves slots between nodes. args are the arguments after
 // the CLUSTER subcommand, and errors are replies for the client.
 type Mover interface {
 	// Export is CLUSTER MIGRATESLOTS, and Cancel is CLUSTER CANCELSLOTMIGRATIONS.
 	Export(args [][]byte) error
 	Cancel() error
-	// Track handles CLUSTER SYNCSLOTS ESTABLISH from the replication stream or the append-only file.
-	Track(args [][]byte) error
-	// Finish is CLUSTER SYNCSLOTS FINISH.
-	Finish(args [][]byte, replayed bool) error
 	// Follow applies a CLUSTER SETSLOT from the primary, as soon as this replica knows the node that it names.
 	Follow(o topology.Order)
 	// Impair applies change to the faults that DEBUG injects into migrations.
@@ -35,9 +48,6 @@ type Mover interface {
 	Usage() MoveUsage
 	// OpenSlots encodes the slots that are migrating or importing key by key, for an auxiliary field of a snapshot.
 	OpenSlots() string
-	// Loaded adopts the imports and open slots that a loaded snapshot lists. openSlots is ignored unless the snapshot came
-	// from this replica's primary.
-	Loaded(imports []slotjob.Stored, openSlots string, fromPrimary bool)
 }
 
 // MoverOf returns a server's slot mover, or nil outside cluster mode.

@@ -30,6 +30,7 @@ func (m *Mover) attach() {
 	e := m.Engine
 	m.exporting = e.States.New()
 	engine.Register[routing.Mover](e, m)
+	engine.Register[routing.ImportTracker](e, m)
 	e.AddCheck(engine.Check{Name: "imported slots", Stage: engine.StageRouting, When: state.Always, Import: m.inSlots})
 	e.AddCheck(engine.Check{Name: "room for an import", Stage: engine.StageRun, When: state.Always, Import: m.hasRoom})
 	e.Observers.Add(observe.Observer{

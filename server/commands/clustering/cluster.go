@@ -64,14 +64,15 @@ func subcommands(specs []command.Spec) (out []engine.Command) {
 	return out
 }
 
-// inCluster wraps run so that it fails outside cluster mode. Two replayed commands are exempt: the slot map records of
-// a strict shard (SYNCSLOTS MAP), and a FLUSHSLOT from the AOF.
+// inCluster wraps run so that it fails outside cluster mode. Exempt are the replayed slot map records of a strict shard
+// (SYNCSLOTS MAP), and what slot moves have left in the AOF.
 func inCluster(run func(*engine.Call) error) func(*engine.Call) error {
 	return func(c *engine.Call) error {
 		if c.Client.Replays && c.Cmd.Name == "syncslots" && c.Is(2, "map") {
 			return replayRecord(c)
 		}
-		recovers := c.FromAOF() && c.Cmd.Name == "flushslot" && c.Store.KeepsSlots()
+		recovers := c.FromAOF() && (c.Cmd.Name == "flushslot" && c.Store.KeepsSlots() ||
+			c.Cmd.Name == "syncslots" && routing.RecoveryOf(c.Server) != nil)
 		if !c.Server.Clustered() && !recovers {
 			return routing.ErrNoCluster
 		}

@@ -82,13 +82,13 @@ func syncSlots(c *engine.Call) error {
 		routing.MoverOf(c.Server).Post(cl, slotjob.Heard{Word: word})
 		return nil
 	case c.Is(2, "establish") && cl.Replays:
-		return passOn(c, routing.MoverOf(c.Server).Track(c.Argv[3:]))
+		return passOn(c, routing.ImportTrackerOf(c.Server).Track(c.Argv[3:]))
 	case c.Is(2, "establish"):
 		return establish(c)
 	case c.Is(2, "ask") && routing.ShardOf(c.Server) != nil:
 		return answerShard(c)
 	case c.Is(2, "finish"):
-		return passOn(c, routing.MoverOf(c.Server).Finish(c.Argv[3:], cl.Replays))
+		return passOn(c, routing.ImportTrackerOf(c.Server).Finish(c.Argv[3:], cl.Replays))
 	case cl.Replays, word == slotjob.Capabilities:
 		// A Valkey import target forwards everything from the source to its own replicas, so a replica accepts the other
 		// SYNCSLOTS messages and ignores them.

@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"valkey/configs"
+	"valkey/server/cluster/routing"
 	"valkey/server/engine"
 	"valkey/server/search"
 )
@@ -16,7 +17,7 @@ const dictionariesStay engine.Caveat = "A flush has left the dictionaries of FT.
 // module was loaded under.
 func (m *module) AfterFlush(c *engine.Call, first, last int) {
 	for db, s := range m.Dictionaries(first, last) {
-		if c.Server.Clustered() {
+		if routing.SharesIndexes(c.Server) {
 			if !c.Replayed() && c.Config.AsRedis(&configs.SearchModule) {
 				c.Warn(dictionariesStay)
 			}
