@@ -71,7 +71,7 @@ func Decode(data []byte) ([]Record, error) {
 		r.code(c)
 		records = append(records, r)
 	}
-	if c.bad || len(c.buf) != 0 || n == 0 || n > 1 && slices.ContainsFunc(records, isTask) {
+	if c.bad || len(c.buf) != 0 || n == 0 || n > 1 && slices.ContainsFunc(records, needsNoLevel) {
 		return nil, errDamaged
 	}
 	return records, nil

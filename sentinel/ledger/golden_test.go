@@ -66,7 +66,9 @@ func goldenRecords() map[int]map[string]Record {
 func TestGoldenRecords(t *testing.T) {
 	task := &Task{Ref: Ref{Name: "m", Incarnation: 1}, Step: TaskEnds, Holder: "a", Outcome: "done", Lapsed: "b"}
 	golden.Check(t, "task/record", 1, Encode(task)) // A Task record belongs to none of the ledger's format levels.
-	sampled := map[kind]bool{task.kind(): true}
+	members := &Members{Ref: task.Ref, Shard: goldenShard}
+	golden.Check(t, "members/record", 1, Encode(members))
+	sampled := map[kind]bool{task.kind(): true, members.kind(): true}
 	for level, records := range goldenRecords() {
 		for name, r := range records {
 			sampled[r.kind()] = true

@@ -74,12 +74,26 @@ func cutLast(s, sep string) (before, after string, found bool) {
 	return s, "", false
 }
 
-// dropped returns h without its first n decisions, and subtracts their size from historyBytes.
-func (l *Ledger) dropped(h []Decision, n int) []Decision {
-	for i := range n {
+// forgetDecision removes from a primary's history the decision of a kind of which it keeps only the latest.
+func (l *Ledger) forgetDecision(name, what string) {
+	h := l.history[name]
+	if i := slices.IndexFunc(h, func(d Decision) bool { return d.What == what }); i >= 0 {
 		l.historyBytes -= h[i].size()
+		l.history[name] = slices.Delete(h, i, i+1)
 	}
-	return slices.Clone(h[n:])
+}
+
+// dropped returns h without its first n decisions, and subtracts their size from historyBytes. The decision of a
+// [Members] record stays.
+func (l *Ledger) dropped(h []Decision, n int) (rest []Decision) {
+	for _, d := range h[:n] {
+		if isAboutShard(d) {
+			rest = append(rest, d)
+		} else {
+			l.historyBytes -= d.size()
+		}
+	}
+	return append(rest, h[n:]...)
 }
 
 // trim drops the oldest decisions across all primaries until an eighth of historyLimit is free. With very many

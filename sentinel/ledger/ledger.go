@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"valkey/frontend/shardlist"
 	"valkey/internal/invariant"
 )
 
@@ -105,6 +106,9 @@ type Primary struct {
 	// budget.
 	Automatic []Stamp
 
+	// Shard is what the last [Members] record has said.
+	Shard shardlist.Shard
+
 	// evidence[n] has the details of the report by Reports[n].
 	evidence []standing
 }
@@ -190,7 +194,11 @@ func (l *Ledger) Apply(index uint64, at time.Time, by string, data []byte) Resul
 		}
 	}
 	l.index = index
-	l.chain(e, data, err)
+	if slices.ContainsFunc(records, needsNoLevel) { // The hash must equal that of a member that cannot read the entry.
+		l.chain(&entry{index: e.index, at: e.at, by: e.by}, data, errDamaged)
+	} else {
+		l.chain(e, data, err)
+	}
 	return Result{Changes: e.changes, Task: e.task, Err: err}
 }
 
@@ -212,7 +220,7 @@ func (l *Ledger) chain(e *entry, data []byte, outcome error) {
 		p := ch.Primary
 		h.Write(fmt.Appendf(nil, "%s %d %s %d\n", p.Name, p.Incarnation, p.Addr, p.ConfigEpoch))
 	}
-	if outcome != nil || e.task != nil {
+	if outcome != nil {
 		h.Write([]byte{1})
 	}
 	h.Sum(l.hash[:0])
@@ -311,6 +319,7 @@ func (l *Ledger) store(e *entry, r Record, was Addr, next *Primary) {
 	if closed {
 		l.closed = max(l.closed, next.ConfigEpoch)
 		delete(l.primaries, next.Name)
+		l.forgetDecision(next.Name, whatShard)
 		l.dropped(l.history[next.Name], len(l.history[next.Name]))
 		delete(l.history, next.Name)
 	} else {

@@ -21,5 +21,6 @@ const (
 	historyBytesMax = 64 << 20  // bytes of all primaries' histories together
 	snapshotListMax = 1 << 24   // items of any list in a snapshot; the snapshot's size is the real limit
 
-	decisionOverhead = 48 // bytes that a decision takes in a snapshot in addition to its texts
+	MembersBytesMax  = nameBytesMax // bytes of a shard with its servers, as text
+	decisionOverhead = 48           // bytes that a decision takes in a snapshot in addition to its texts
 )

@@ -260,6 +260,7 @@ const (
 	kindPause
 	kindResume
 	kindTask
+	kindMembers
 )
 
 func (*Watch) kind() kind     { return kindWatch }
@@ -285,6 +286,10 @@ func (*Release) kind() kind   { return kindRelease }
 func (*Pause) kind() kind     { return kindPause }
 func (*Resume) kind() kind    { return kindResume }
 func (*Task) kind() kind      { return kindTask }
+func (*Members) kind() kind   { return kindMembers }
+
+// needsNoLevel reports whether members of older releases may skip r; see [Task].
+func needsNoLevel(r Record) bool { return r.kind() == kindTask || r.kind() == kindMembers }
 
 // blank returns an empty record of kind k to decode into, or nil if this release does not know k.
 func blank(k kind) Record {
@@ -335,6 +340,8 @@ func blank(k kind) Record {
 		return &Resume{}
 	case kindTask:
 		return &Task{}
+	case kindMembers:
+		return &Members{}
 	}
 	return nil
 }

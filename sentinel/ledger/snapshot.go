@@ -89,6 +89,8 @@ func (c *codec) ledger(l *Ledger) {
 		history := l.history[(*p).Name]
 		each(c, &history, c.decision)
 		if c.reading {
+			shard, err := shardIn(history)
+			(*p).Shard, c.bad = shard, c.bad || err != nil
 			l.primaries[(*p).Name] = *p
 			l.history[(*p).Name] = history
 			for i := range history {

@@ -25,7 +25,7 @@ const (
 // Task records a step of an operator's task, such as a fleet upgrade. A primary has one task lease, so that tasks run
 // one after the other.
 //
-// It is the only record that needs no raised format version (level), because the task that upgrades a fleet must not
+// The record needs no raised format version (level), because the task that upgrades a fleet must not
 // rule out a downgrade. Members of older releases skip it. That is safe because it changes only the decision history,
 // whose format they know and on which no other record depends. Because they skip it, it must be alone in its log entry,
 // and it enters the ledger's hash chain as a refused entry does. A member that got its snapshot from an older member
@@ -50,8 +50,6 @@ func (r *Task) code(c *codec) {
 	c.text(&r.Lapsed)
 }
 
-func isTask(r Record) bool { return r.kind() == kindTask }
-
 func (r *Task) apply(l *Ledger, e *entry) error {
 	p, err := l.open(e, r.Ref)
 	if err != nil {
@@ -64,7 +62,7 @@ func (r *Task) apply(l *Ledger, e *entry) error {
 	case r.Holder == "" || max(len(r.Holder), len(r.Outcome)) > ReasonBytesMax:
 		return refuse("a holder of %d bytes with an outcome of %d", len(r.Holder), len(r.Outcome))
 	case r.Step == TaskBackedUp:
-		l.forgetBackup(r.Name)
+		l.forgetDecision(r.Name, WhatBackup) // Scheduled backups must not crowd out the failovers.
 		note(WhatBackup, r.Holder+": "+r.Outcome)
 	case holder == r.Holder && r.Step == TaskEnds:
 		note(WhatTaskEnd, r.Holder+": "+r.Outcome)
@@ -79,16 +77,6 @@ func (r *Task) apply(l *Ledger, e *entry) error {
 	}
 	e.task = r
 	return nil
-}
-
-// forgetBackup removes the previous backup from the primary's history, so that scheduled backups do not crowd out the
-// failovers.
-func (l *Ledger) forgetBackup(name string) {
-	h := l.history[name]
-	if i := slices.IndexFunc(h, func(d Decision) bool { return d.What == WhatBackup }); i >= 0 {
-		l.historyBytes -= h[i].size()
-		l.history[name] = slices.Delete(h, i, i+1)
-	}
 }
 
 // TaskHolder is the task that has a primary's lease, or "". The ledger has no clock, so the lease may have lapsed.
