@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"valkey/configs"
+	"valkey/frontend/session"
 	"valkey/internal/clock"
 	"valkey/internal/slot"
 	"valkey/server/cluster"
@@ -62,13 +63,23 @@ func (s *Server) openCluster() error {
 	}
 	s.shard.Open(shard.Options{
 		Context: s.ctx, Config: s.config, Engine: s.engine, Storage: &s.storage, Log: s.log, Router: router,
-		Strict: &s.strict, Node: s.cluster, Mover: s.mover,
+		Strict: &s.strict, Node: s.cluster, Mover: s.mover, Relink: s.relink,
 	})
 	if err := s.cluster.Open(node); err != nil {
 		return err
 	}
 	s.shard.BeginLoading()
 	return nil
+}
+
+// relink closes a replica's connection to its primary, which it then opens again.
+func (s *Server) relink() {
+	for cl := range s.engine.Front.Clients.All {
+		if cl.Class() == session.ClassPrimary {
+			s.engine.Front.Kill(cl)
+			return
+		}
+	}
 }
 
 // followRole tells s.shard, which exists only in a strict cluster (one led by sentinels), that the server's role or

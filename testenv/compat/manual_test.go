@@ -37,7 +37,9 @@ func commandReference(t *testing.T, inValkey map[string]bool) map[string]string 
 	for _, m := range configs.Modules() {
 		servers[m.Name] = testenv.Start(t, "--loadmodule", m.Name)
 	}
-	servers["fleet"], servers["shard"] = startFutureShard(t), startFutureShard(t)
+	for _, name := range []string{"fleet", "shard", "joining"} {
+		servers[name] = startFutureShard(t)
+	}
 	discarded := resp.AppendCommand(nil, "DEL", "k") // The examples of SETASIDE need some set-aside data.
 	if err := os.WriteFile(servers["server"].Dir+"/discarded.aof", discarded, 0o600); err != nil {
 		t.Fatal(err)

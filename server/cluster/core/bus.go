@@ -341,6 +341,7 @@ func (b *bus) gossipFor(receiver *member) []wire.Gossip {
 	for _, m := range n.members {
 		switch {
 		case m == receiver || m.is(wire.Myself|wire.Handshake|wire.NoAddress):
+		case m.displaced && n.settings.Strict: // Gossip would bring it back to the nodes that have forgotten it.
 		case m.is(wire.Suspected):
 			chosen = append(chosen, m)
 		case m.out != nil || m.slotCount > 0:

@@ -282,7 +282,7 @@ func (d *directory) mayReintroduce(m *member) bool {
 // refusal returns the error for a CLUSTER subcommand that a strict cluster does not allow, or nil.
 func (d *directory) refusal(verb topology.Verb) error {
 	switch verb {
-	case topology.Meet, topology.Forget:
+	case topology.Meet, topology.Forget, topology.Introduce, topology.RenewID:
 		return nil
 	case topology.Failover, topology.ForceFailover, topology.Takeover:
 		return errStrictFailover

@@ -32,6 +32,7 @@ func (s *membership) tick() {
 	maps.DeleteFunc(s.bans, func(_ string, untilMs clock.Instant) bool { return untilMs < now })
 	for _, m := range slices.Backward(n.members) { // Going backward makes it safe to drop members.
 		oneSided := m.out != nil && m.out.up && m.in == nil && now.MsSince(max(m.inboundLostMs, m.metMs)) > s.handshakeMs()
+		replaced := m.is(wire.NoAddress) || m.displaced && m.failing()
 		switch {
 		case m.is(wire.Handshake):
 			if now.MsSince(m.createdMs) > s.handshakeMs() {
@@ -39,7 +40,7 @@ func (s *membership) tick() {
 					"may say why.", m.IP, m.BusPort, now.MsSince(m.createdMs))
 				s.drop(m)
 			}
-		case n.settings.Strict && m.is(wire.NoAddress) && m.slotCount == 0:
+		case n.settings.Strict && replaced && m.slotCount == 0:
 			n.note(Notice, "Node %s is forgotten, as another one has taken its address", m)
 			s.drop(m)
 		case n.settings.Strict && !n.directory.mayReintroduce(m):

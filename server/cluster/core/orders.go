@@ -31,6 +31,10 @@ func (p operator) order(o topology.Order) error {
 			return errAddress(o.IP, o.Port)
 		}
 		n.membership.meet(wire.Address{IP: ip.String(), Port: o.Port, BusPort: o.BusPort})
+	case topology.Introduce:
+		n.membership.introduce(o.Nodes)
+	case topology.RenewID:
+		n.directory.renewID()
 	case topology.AddSlots:
 		if !n.myself.is(wire.Primary) {
 			return errSlotsOnReplica

@@ -78,6 +78,9 @@ type Libraries interface {
 
 // Report answers questions about the cluster that a topology.View does not.
 type Report interface {
+	// Linked reports whether the node id is this one, or has working links with it. LinksDigest changes when that does.
+	Linked(id string) bool
+	LinksDigest() uint32
 	// Info is the text of CLUSTER INFO.
 	Info() string
 	// Describe returns the CLUSTER NODES line of the node id, with the address that suits client. An empty id means all

@@ -1,6 +1,7 @@
 package routing
 
 import (
+	"valkey/frontend/shardlist"
 	"valkey/internal/slot"
 	"valkey/server/cluster/slotmap"
 	"valkey/server/engine"
@@ -24,13 +25,16 @@ func MapHolderOf(server *engine.Parts) MapHolder { return engine.Feature[MapHold
 type Shard interface {
 	MapHolder
 
-	// Adopt, Create and Claim are the subcommands of SLOTMAP.
+	// Adopt, Create, Join and Claim are the subcommands of SLOTMAP.
 	Adopt() error
 	Create(cluster string) error
+	Join(cluster string) error
 	Claim(slots *slot.Set, version uint64) error
 	// Answer returns the slot map in reply to CLUSTER SYNCSLOTS ASK, which the shard named by asker has sent about the
 	// given slots.
 	Answer(asker string, slots *slot.Set) (*slotmap.Map, error)
+	// Obey carries out a sentinel's order, and returns the IDs for its reply.
+	Obey(o shardlist.Order) (unreached []string, err error)
 
 	// Status returns the shard's state for INFO.
 	Status() ShardStatus
@@ -42,8 +46,12 @@ func ShardOf(server *engine.Parts) Shard { return engine.Feature[Shard](server) 
 // ShardStatus is the state of a strict cluster's node, for INFO. The counts from Owned to Superseded are of slots.
 type ShardStatus struct {
 	// State is "fleet" (no slot map yet), "adopted" (the only shard, made from a fleet) or "shard".
-	State   string
-	BusPort int
+	State string
+	// NodeID, AnnouncedIP and BusPort let the sentinels introduce this node to others. AnnouncedIP may be empty.
+	NodeID, AnnouncedIP string
+	BusPort             int
+	// LinksDigest is that of [Report].
+	LinksDigest int64
 	// UnmetReplicas counts this server's replicas that are not yet known on the cluster bus.
 	UnmetReplicas int
 	// KnownShards includes this shard.

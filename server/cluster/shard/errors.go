@@ -16,6 +16,7 @@ const (
 	errNoMap        = resp.Error("ERR This server is not a shard yet")
 	errHasKeys      = resp.Error("ERR A new shard must have no keys. SLOTMAP ADOPT keeps them, and begins a cluster")
 	errNoAOF        = resp.Error("ERR A shard needs appendonly yes")
+	errOtherCluster = resp.Error("ERR This server does not belong to that cluster")
 	errHasBeenShard = resp.Error("ERR This server has lost its map, and knows other shards: use SLOTMAP CREATE")
 )
 

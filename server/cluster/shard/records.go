@@ -47,7 +47,7 @@ func (s *Shard) Load(m *slotmap.Map) {
 // Adopt turns a primary that is not yet sharded into the first shard of a strict cluster (SLOTMAP ADOPT). It implements
 // routing.Shard.
 func (s *Shard) Adopt() error {
-	if !s.Engine.States.Any(state.Unsharded) && s.rules.Map() == nil {
+	if !s.Engine.States.Any(state.Unsharded) && s.rules.Map() == nil && !s.expected.Sole {
 		return errHasBeenShard
 	}
 	return s.found(slotmap.Adoption(slotmap.NewShardID("", repl.NewID())))

@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"valkey/configs"
+	"valkey/frontend/shardlist"
 	"valkey/frontend/shell"
 	"valkey/internal/clock"
 	"valkey/internal/slot"
@@ -40,6 +41,7 @@ type Node interface {
 	// have changed.
 	Poll()
 	Order(o topology.Order) error
+	Report() routing.Report
 }
 
 // Mover moves the shard's slots.
@@ -67,12 +69,16 @@ type Options struct {
 	Strict  Strict
 	Node    Node
 	Mover   Mover
+	// Relink makes a replica connect to its primary again, and so tell it the node's ID.
+	Relink func()
 }
 
 // Shard is one server's part in a strict cluster. The engine lock guards it.
 type Shard struct {
 	Options
 	rules slotmap.Rules
+	// expected is the shard that this server belongs to while it has no slot map, if it has been told.
+	expected shardlist.Identity
 
 	seen      conditions
 	unsettled unsettled
@@ -95,6 +101,7 @@ type conditions struct {
 	m                    *slotmap.Map
 	view                 *topology.View
 	mayRecord, comparing bool
+	expectsMap           bool
 }
 
 // Open initializes a zero Shard. It must be called before the cluster node is opened.
@@ -181,6 +188,7 @@ func (s *Shard) Step(nowMs clock.Instant) (nextMs clock.Instant) {
 	if nowMs >= s.meetMs {
 		s.meetMs = nowMs + core.TickMs
 		s.tendReplicas()
+		s.foundExpected()
 	}
 	if s.unsettled.expire(nowMs) {
 		s.route()
@@ -215,10 +223,13 @@ func (s *Shard) Follow() {
 	if s.Engine.States.Any(state.Loading) {
 		return
 	}
+	if s.rules.Map() != nil {
+		s.expected = shardlist.Identity{}
+	}
 	now := s.now()
 	c := conditions{
 		Standing: s.Strict.Standing(), m: s.rules.Map(), view: s.Router.View(), mayRecord: now.MayRecord,
-		comparing: s.rules.Comparing(now),
+		comparing: s.rules.Comparing(now), expectsMap: s.expected.ID != "",
 	}
 	if c == s.seen {
 		return
@@ -236,10 +247,10 @@ func (s *Shard) Follow() {
 }
 
 // present sets whether clients see a standalone server or a cluster node. It also hides the keys of slots that the
-// shard holds but does not own (prepared or superseded). A server that has lost its map but knows other shards serves
-// no slot, rather than all keys.
+// shard holds but does not own (prepared or superseded). A server without a map that belongs to a shard, or knows other
+// shards, serves no slot, rather than all keys.
 func (s *Shard) present(m *slotmap.Map) {
-	s.Engine.States.Set(state.Unsharded, m == nil && len(s.otherShards()) == 0)
+	s.Engine.States.Set(state.Unsharded, m == nil && s.expected.ID == "" && len(s.otherShards()) == 0)
 	s.Engine.States.Set(state.SoleShard, m != nil && m.Owned.Len() == slot.Count)
 	s.Engine.States.Set(state.Adopted, m != nil && m.Adopted())
 	var hidden slot.Set

@@ -9,7 +9,11 @@ import (
 
 // Status implements routing.Shard.
 func (s *Shard) Status() routing.ShardStatus {
-	st := routing.ShardStatus{State: "shard", BusPort: s.Router.View().Myself.BusPort}
+	me := s.Router.View().Myself
+	st := routing.ShardStatus{
+		State: "shard", NodeID: me.ID, AnnouncedIP: s.Config.ClusterAnnounceIp, BusPort: me.BusPort,
+		LinksDigest: int64(s.Node.Report().LinksDigest()),
+	}
 	switch states := &s.Engine.States; {
 	case states.Any(state.Unsharded):
 		st.State = "fleet"

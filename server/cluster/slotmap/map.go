@@ -18,6 +18,7 @@ package slotmap
 import (
 	"iter"
 	"slices"
+	"strings"
 
 	"valkey/internal/slot"
 )
@@ -183,6 +184,16 @@ func (m *Map) since(earlier *Map) Record {
 // gives the shard all slots at version 0, a version that no other record uses for an owned slot.
 func Adoption(shard string) Record {
 	return Record{shard, []Run{{allSlots, Entry{State: Owned}}}}
+}
+
+// Hiding returns the first record of a shard that owns no slot, and has keys in the given ones. Those count as
+// superseded by a shard that does not exist, since their owners are unknown.
+func Hiding(shard string, slots *slot.Set) Record {
+	first, nobody := Record{Shard: shard}, NewShardID(ClusterOf(shard), strings.Repeat("0", idLength))
+	for _, r := range slots.Ranges() {
+		first.add(Run{r, Entry{State: Superseded, Peer: nobody}})
+	}
+	return first
 }
 
 // Adopted reports whether the map is unchanged since a standalone fleet became the cluster's only shard (see

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"valkey/frontend/shardlist"
 	"valkey/internal/slot"
 )
 
@@ -16,7 +17,7 @@ import (
 const (
 	idMark          = "s"
 	idLength        = 40
-	clusterIDLength = 16
+	clusterIDLength = shardlist.ClusterIDBytes
 )
 
 // VersionMax is the highest version that an operator's Claim may use. It leaves enough versions for any number of
@@ -117,6 +118,6 @@ func parseRun(word string) (run Run, ok bool) {
 		return run, len(fields) == 3
 	}
 	run.Peer = fields[len(fields)-1]
-	// Version 0 occurs with a peer only if two shards both began as standalone fleets, each owning every slot.
+	// Version 0 occurs with a peer only after Hiding, or if two shards both began as standalone fleets.
 	return run, IsShardID(run.Peer) && (version > 0 || run.State == Superseded)
 }

@@ -1,5 +1,7 @@
 package topology
 
+import "valkey/frontend/shardlist"
+
 // Verb is what an operator tells a node to do.
 type Verb uint8
 
@@ -24,6 +26,8 @@ const (
 	SetConfigEpoch                 // uses Epoch
 	BumpEpoch                      // uses no fields
 	TakeSlots                      // uses Slots, which their owner has granted to this node
+	Introduce                      // uses Nodes; from the sentinels of a strict cluster
+	RenewID                        // uses no fields; from the sentinels of a strict cluster
 )
 
 // Order is a subcommand of CLUSTER that changes the topology.
@@ -36,6 +40,7 @@ type Order struct {
 	Slot          int
 	Slots         *Slots
 	Epoch         uint64
+	Nodes         []shardlist.Node
 
 	// FromPrimary is set if the order came in the replication stream.
 	FromPrimary bool

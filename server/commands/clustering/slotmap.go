@@ -18,7 +18,7 @@ var SlotMap = engine.Command{
 		Summary:    "Groups the commands on the slots of a strict cluster's shard.",
 		Arity:      -2,
 	},
-	Sub: []engine.Command{slotMapAdopt, slotMapClaim, slotMapCreate, slotMapGet, slotMapHelp, slotMapMisfits},
+	Sub: []engine.Command{slotMapAdopt, slotMapClaim, slotMapCreate, slotMapGet, slotMapHelp, slotMapJoin, slotMapMisfits},
 }
 
 const changesMap = command.Admin | command.NoScript | command.NoMulti | command.MayReplicate | command.NoAsyncLoading
@@ -48,17 +48,32 @@ var slotMapCreate = engine.Command{
 		Summary: "Makes this empty fleet a shard without slots, of a given strict cluster or a new one.",
 		Args:    []command.Arg{command.Str("cluster-id").Opt()},
 	},
-	Run: inShard(func(c *engine.Call, shard routing.Shard) error {
+	Run: withCluster(routing.Shard.Create),
+}
+
+var slotMapJoin = engine.Command{
+	Spec: command.Spec{
+		Name: "join", Group: command.GroupCluster, Since: "9.1.0", Arity: -2, Complexity: "O(1)",
+		Flags:   command.Admin | command.NoScript | command.NoMulti | command.NoAsyncLoading | command.Stale,
+		Summary: "Makes this empty server refuse all keys, and begin a shard as soon as it is a strict primary.",
+		Args:    []command.Arg{command.Str("cluster-id").Opt()},
+	},
+	Run: withCluster(routing.Shard.Join),
+}
+
+// withCluster makes a subcommand whose only argument is an optional cluster ID.
+func withCluster(run func(shard routing.Shard, cluster string) error) func(*engine.Call) error {
+	return inShard(func(c *engine.Call, shard routing.Shard) error {
 		switch {
 		case len(c.Argv) == 2:
-			return replyOK(c, shard.Create(""))
+			return replyOK(c, run(shard, ""))
 		case len(c.Argv) > 3:
 			return engine.ErrSyntax
 		case !slotmap.IsClusterID(string(c.Argv[2])):
 			return errClusterID
 		}
-		return replyOK(c, shard.Create(string(c.Argv[2])))
-	}),
+		return replyOK(c, run(shard, string(c.Argv[2])))
+	})
 }
 
 var slotMapClaim = engine.Command{
@@ -147,6 +162,8 @@ var slotMapHelp = engine.Command{
 			"    Make this empty fleet a shard without slots. valkey-cli shard add also joins it to the others.",
 			"GET",
 			"    List ranges of slots, each with its state, its version and the other shard.",
+			"JOIN [<cluster-id>]",
+			"    Refuse all keys, and begin a shard once the sentinels make this empty server the primary.",
 			"MISFITS",
 			"    Count what clients do that will not work in a cluster.",
 		)

@@ -24,6 +24,9 @@ var shardFields = []report.Field[*routing.ShardStatus]{
 	{Name: "shard_prepared_slots", Value: func(s *routing.ShardStatus) any { return s.Prepared }},
 	{Name: "shard_unsettled_slots", Value: func(s *routing.ShardStatus) any { return s.Unsettled }},
 	{Name: "shard_superseded_slots", Value: func(s *routing.ShardStatus) any { return s.Superseded }},
+	{Name: "shard_node_id", Value: func(s *routing.ShardStatus) any { return s.NodeID }},
+	{Name: "shard_announced_ip", Value: func(s *routing.ShardStatus) any { return s.AnnouncedIP }},
+	{Name: "shard_links_digest", Value: func(s *routing.ShardStatus) any { return s.LinksDigest }},
 }
 
 // routerFields follow shardFields.

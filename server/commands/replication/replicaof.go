@@ -9,9 +9,11 @@ import (
 	"valkey/frontend/command"
 	"valkey/frontend/outlook"
 	"valkey/frontend/session"
+	"valkey/frontend/shardlist"
 	"valkey/frontend/syncset"
 	"valkey/internal/hosts"
 	"valkey/internal/integer"
+	"valkey/server/cluster/routing"
 	"valkey/server/engine"
 )
 
@@ -70,7 +72,7 @@ func replicaOf(c *engine.Call) error {
 }
 
 // obey handles an order that a sentinel sends as an argument of REPLICAOF: to show that the server lives, to rehearse a
-// failover's connections, or an order of strict mode.
+// failover's connections, to know a strict cluster's members, or an order of strict mode.
 func obey(c *engine.Call, word string) error {
 	if word == outlook.LivenessOrder {
 		return showLife(c)
@@ -78,12 +80,27 @@ func obey(c *engine.Call, word string) error {
 	if outlook.IsOrder(word) {
 		return rehearse(c, word)
 	}
+	if shard := routing.ShardOf(c.Server); shard != nil && shardlist.IsOrder(word) {
+		return learnMembers(c, shard, word)
+	}
 	o, err := syncset.ParseOrder(word)
 	if err != nil {
 		return errOrder(err)
 	}
 	c.Reply.BulkString(c.Server.Replicas.Obey(o).String())
 	return nil
+}
+
+func learnMembers(c *engine.Call, shard routing.Shard, word string) error {
+	o, err := shardlist.ParseOrder(word)
+	if err != nil {
+		return errOrder(err)
+	}
+	unreached, err := shard.Obey(o)
+	if err == nil {
+		c.Reply.BulkString(strings.Join(unreached, " "))
+	}
+	return err
 }
 
 // changeRole carries out REPLICAOF. last is the command's last argument with the epoch removed.

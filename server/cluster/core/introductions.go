@@ -1,0 +1,64 @@
+package core
+
+import (
+	"hash/fnv"
+
+	"valkey/frontend/shardlist"
+	"valkey/server/cluster/wire"
+)
+
+// This file lets the sentinels of a strict cluster repair the roster. Gossip cannot do that when no address in it is
+// right, or when two servers have one ID.
+
+// introduce meets each of nodes that is unknown, or is not reached at another address. A link that works is never
+// given up, since the sentinels may reach a server by another route than the nodes do.
+func (s *membership) introduce(nodes []shardlist.Node) {
+	for _, node := range nodes {
+		at := wire.Address{IP: node.Client.Addr().String(), Port: int(node.Client.Port()), BusPort: int(node.BusPort)}
+		_, banned := s.bans[node.ID]
+		m := s.n.known(node.ID)
+		hasMoved := m != nil && !m.reached() && (m.IP != at.IP || m.BusPort != at.BusPort)
+		if m == nil && !banned || hasMoved {
+			s.meet(at)
+		}
+	}
+}
+
+// reached reports whether m is this node, or has connected to it and answered it.
+func (m *member) reached() bool {
+	return m.is(wire.Myself) || m.in != nil && m.out != nil && m.out.answered
+}
+
+// renewID gives this node a new ID, and introduces it to all members. The role and the slots in the nodes file stay
+// with the old ID; the step that follows takes them from the server again.
+func (d *directory) renewID() {
+	n, me := d.n, d.n.myself
+	old := me.id
+	n.rename(me, n.newID())
+	d.enter(me, me.shard)
+	d.tenure, d.shown = 0, nil
+	n.bus.sever(Severed{To: true, From: true})
+	for _, m := range n.members {
+		m.flags.Set(wire.Meeting, m != me)
+	}
+	n.promise()
+	n.note(Warning, "This node's ID is %s from now on. The sentinels have found another server with the ID %s, as "+
+		"after a disk was copied", me.id, old)
+}
+
+// Linked reports whether the node id is this one, or has working links with it in both directions.
+func (r Report) Linked(id string) bool {
+	m := r.n.known(id)
+	return m != nil && m.reached()
+}
+
+// LinksDigest returns a number that changes whenever the nodes for which Linked is true do.
+func (r Report) LinksDigest() uint32 {
+	h := fnv.New32a()
+	for _, m := range r.n.members {
+		if m.reached() {
+			h.Write([]byte(m.id))
+		}
+	}
+	return h.Sum32()
+}
