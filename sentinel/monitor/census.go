@@ -7,12 +7,13 @@ import (
 
 	"valkey/internal/slot"
 	"valkey/sentinel/monitor/env"
+	"valkey/sentinel/monitor/members"
+	"valkey/sentinel/monitor/observe"
 	"valkey/sentinel/warning"
 )
 
-// census groups the watched primaries into strict clusters, and keeps each cluster's warnings. It checks all shards
-// once per lookEvery, however many of them call look, so that its cost is linear in their number. No decision depends
-// on it.
+// census groups the watched primaries into strict clusters, and keeps each cluster's warnings and directory. It checks
+// all shards once per lookEvery, however many of them call look, so that its cost is linear in their number.
 type census struct {
 	// watches is the same map as Monitor.watches.
 	watches map[string]*watch
@@ -34,26 +35,35 @@ func (c *census) look(now time.Duration) {
 		}
 	}
 	slices.SortFunc(shards, shard.compare)
-	members, seen := map[string][]shard{}, map[string]bool{}
+	byCluster, seen := map[string][]shard{}, map[string]bool{}
 	for _, s := range shards {
 		if !seen[s.ID] { // A fleet may be watched under two names.
 			seen[s.ID] = true
-			members[s.Cluster] = append(members[s.Cluster], s)
+			byCluster[s.Cluster] = append(byCluster[s.Cluster], s)
 		}
 	}
-	maps.DeleteFunc(c.clusters, func(id string, _ *cluster) bool { return members[id] == nil })
-	for id, shards := range members {
+	maps.DeleteFunc(c.clusters, func(id string, _ *cluster) bool { return byCluster[id] == nil })
+	for id, shards := range byCluster {
 		if c.clusters[id] == nil {
 			c.clusters[id] = &cluster{}
 		}
 		c.clusters[id].look(shards, now)
+		c.clusters[id].updateDirectory(shards)
 	}
 }
 
-// of returns the cluster that the primary of d is a shard of, as of the last check, or nil.
-func (c *census) of(d *diagnosis) *cluster {
-	if account := d.fleet.Shard(); account != nil {
+// of returns the cluster that f is a shard of, as of the last check, or nil.
+func (c *census) of(f *observe.Fleet) *cluster {
+	if account := f.Shard(); account != nil {
 		return c.clusters[account.Cluster]
+	}
+	return nil
+}
+
+// directoryOf returns the directory of the cluster that f is a shard of, or nil.
+func (c *census) directoryOf(f *observe.Fleet) *members.Directory {
+	if found := c.of(f); found != nil {
+		return found.directory
 	}
 	return nil
 }
@@ -61,7 +71,7 @@ func (c *census) of(d *diagnosis) *cluster {
 // clusterWarnings returns the warnings about the cluster that the primary is a shard of, as one text. Unlike
 // warning.Join it omits none, since there is at most one of each kind.
 func (d *diagnosis) clusterWarnings() string {
-	if c := d.census.of(d); c != nil {
+	if c := d.census.of(d.fleet); c != nil {
 		return c.text
 	}
 	return ""
@@ -70,7 +80,7 @@ func (d *diagnosis) clusterWarnings() string {
 // clusterRemarks returns the cluster's warnings for the log. It returns them only for the cluster's first shard, so
 // that each is logged once.
 func (d *diagnosis) clusterRemarks() []warning.Warning {
-	if c := d.census.of(d); c != nil && c.first == d.fleet.Name {
+	if c := d.census.of(d.fleet); c != nil && c.first == d.fleet.Name {
 		return c.warnings
 	}
 	return nil

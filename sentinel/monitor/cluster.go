@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"valkey/internal/slot"
+	"valkey/sentinel/monitor/members"
 	"valkey/sentinel/monitor/observe"
 	"valkey/sentinel/warning"
 )
@@ -57,6 +58,8 @@ type cluster struct {
 	warnings []warning.Warning
 	// text is warnings, joined into one line.
 	text string
+
+	directory *members.Directory
 
 	unowned, contested recentSlots
 	// since has, for each fault that the last check found, the time at which it was first found.
@@ -129,6 +132,14 @@ func (c *cluster) look(shards []shard, now time.Duration) {
 	c.text = strings.Join(texts, "; ")
 }
 
+func (c *cluster) updateDirectory(shards []shard) {
+	fleets := make([]*observe.Fleet, len(shards))
+	for i, s := range shards {
+		fleets[i] = s.watch.fleet
+	}
+	c.directory = c.directory.Updated(fleets)
+}
+
 func namesOf(shards []shard, match func(shard) bool) (names []string) {
 	for _, s := range shards {
 		if match(s) {
@@ -138,7 +149,7 @@ func namesOf(shards []shard, match func(shard) bool) (names []string) {
 	return names
 }
 
-func isUnserved(s shard) bool  { return s.Owned > 0 && !s.serves() }
+func isUnserved(s shard) bool  { return s.Unheard || s.Owned > 0 && !s.serves() }
 func isUnsettled(s shard) bool { return s.Unsettled > 0 && s.isCurrent() }
 func hidesKeys(s shard) bool   { return s.Superseded > 0 }
 func isUnprotected(s shard) bool {
@@ -193,14 +204,17 @@ func misconfigured(shards []shard) (findings []string) {
 				findings = append(findings, where+" lacks cluster-enabled or min-sync-replicas")
 			case !server.AOF && !server.Loading:
 				findings = append(findings, where+" lacks appendonly")
+			case server == f.Current() && server.Profile.Shard.StandsAlone() && server.Profile.Shard.NodeID == "":
+				findings = append(findings, where+" has no slot map, and needs a newer release to rejoin")
 			}
 		}
 	}
 	return findings
 }
 
-// busGaps names the primaries that do not reach all their replicas over the cluster bus, and the servers that do not
-// know every shard with slots. Shards without slots need not be known, since they may be joining or leaving.
+// busGaps names the servers that do not reach another one over the cluster bus. Servers of 0.6.0 only tell whether they
+// know their replicas, and how many shards. Shards without slots need not be known, since they may be joining or
+// leaving.
 func busGaps(shards []shard) (findings []string) {
 	withSlots := len(namesOf(shards, func(s shard) bool { return s.Owned > 0 }))
 	for _, s := range shards {
@@ -212,7 +226,10 @@ func busGaps(shards []shard) (findings []string) {
 			findings = append(findings, "the primary of "+s.name()+" does not reach all its replicas")
 		}
 		for server := range f.Servers {
-			if own := &server.Profile.Shard; present(server) && own.ID != "" && own.KnownShards < needed {
+			if other := s.watch.introducer.Unreached(server); other != nil {
+				findings = append(findings, fmt.Sprintf("%s of %s has no link with %s", f.Shown(server.Addr), s.name(),
+					f.Shown(other.Addr)))
+			} else if own := &server.Profile.Shard; present(server) && own.ID != "" && own.KnownShards < needed {
 				findings = append(findings, fmt.Sprintf("%s of %s knows %d of %d shards", f.Shown(server.Addr), s.name(),
 					own.KnownShards, needed))
 			}

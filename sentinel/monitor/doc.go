@@ -50,7 +50,7 @@
 //
 // The rules are in the packages below this one, a stage each, and each imports only earlier stages:
 //
-//	env -> observe -> classify -> insync -> rehearsal -> candidate, outside -> rollcall, verdict -> failover
+//	env -> observe -> classify -> insync -> rehearsal -> candidate, outside -> rollcall, verdict -> members -> failover
 //
 // This package routes events to them, registers the sentinel as a watcher, and answers operators. Start reading at
 // [Monitor.Step], then watch.run. DESIGN.md has the reasons.

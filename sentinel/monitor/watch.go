@@ -11,6 +11,7 @@ import (
 	"valkey/sentinel/monitor/env"
 	"valkey/sentinel/monitor/failover"
 	"valkey/sentinel/monitor/insync"
+	"valkey/sentinel/monitor/members"
 	"valkey/sentinel/monitor/observe"
 	"valkey/sentinel/monitor/outside"
 	"valkey/sentinel/monitor/rehearsal"
@@ -35,6 +36,8 @@ type watch struct {
 	driver       *failover.Driver
 	corrector    *failover.Corrector
 	setUpdater   *failover.SetUpdater
+	registrar    *members.Registrar
+	introducer   *members.Introducer
 	diagnosis    *diagnosis
 }
 
@@ -56,6 +59,7 @@ func (m *Monitor) newWatch(s Settings) *watch {
 	w.driver = &failover.Driver{Judge: w.judge, Rehearsal: w.rehearsal, Crashes: &m.crashes}
 	w.corrector = &failover.Corrector{Judge: w.judge}
 	w.setUpdater = &failover.SetUpdater{Judge: w.judge, Driver: w.driver, Corrector: w.corrector}
+	w.registrar, w.introducer = &members.Registrar{Judge: w.judge}, &members.Introducer{Fleet: f}
 	w.diagnosis = &diagnosis{
 		fleet: f, owner: w.owner, rehearsal: w.rehearsal, outsiders: w.outsiders, chooser: w.chooser, pauses: w.pauses,
 		registration: w.registration, census: m.census, roll: rollcall.New(m.caller, f, w.outsiders),
@@ -102,6 +106,8 @@ func (w *watch) run() {
 		w.registration.registry.upgradeTo(ledger.LevelControl)
 	}
 	w.corrector.Run()
+	w.registrar.Run()
+	w.introducer.Run(w.diagnosis.census.directoryOf(f))
 	w.diagnosis.run()
 	f.Answered = nil
 }
@@ -211,6 +217,8 @@ func (w *watch) applied(ch ledger.Change) {
 		f.Emit(Warning, "-pause", f.Current().LabelAsPrimary())
 	case *ledger.Claim, *ledger.Issue, *ledger.Release:
 		w.owner.Applied(r, was)
+	case *ledger.Members:
+		w.registrar.Applied()
 	default:
 		w.driver.Applied(r, before)
 	}

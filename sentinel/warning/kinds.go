@@ -156,12 +156,13 @@ var (
 		"because another shard has taken their slots: <shards>", "save the keys by valkey-cli --rdb from the primary, "+
 		"then send it CLUSTER FLUSHSLOT for the slots that SLOTMAP GET lists as superseded")
 	ShardMisconfigured = declare(warns, "shard-misconfigured", "a server cannot keep its shard's slot map: <servers and "+
-		"directives>", "give it cluster-enabled yes, min-sync-replicas and appendonly yes, and restart it")
+		"directives>", "give it cluster-enabled yes, min-sync-replicas and appendonly yes, and restart it; a fleet that is "+
+		"no longer meant to be a shard needs SENTINEL REMOVE on all sentinels, and then MONITOR")
 	BusGap = declare(warns, "bus-gap", "the cluster bus has gaps, so clients may be misdirected: <servers>",
-		"open the bus ports between all servers, and check cluster-announce-ip; CLUSTER MEET introduces two shards")
+		"open the bus ports between all servers, and check cluster-announce-ip and tls-cluster")
 	ShardUnwatched = declare(warns, "shard-unwatched", "this sentinel hears only <n of m> shards",
-		"start the others, or add them by SENTINEL MONITOR; if one is gone for good, CLUSTER FORGET its nodes on "+
-			"every server")
+		"valkey-cli --sentinel ... shard add has a shard watched again, and shard remove --dead drops one that is "+
+			"gone for good")
 )
 
 // OfClusters returns the kinds of warning about a strict cluster as a whole. Each has a metric.

@@ -40,7 +40,7 @@ var anyRoom = []string{
 	"internal/invariant", "internal/double", "internal/glob", "internal/hosts", "internal/integer", "internal/slot",
 	"internal/splitmix", "internal/textfile", "internal/wake", "internal/golden", "internal/crmath", "internal/searched",
 	"internal/clock", "frontend/syncset", "frontend/outlook", "frontend/keep", "frontend/netloop/flow",
-	"frontend/mux", "frontend/timers", "internal/bytequeue",
+	"frontend/mux", "frontend/timers", "internal/bytequeue", "frontend/shardlist",
 }
 
 // controlPlane and dataPlane must not import each other. They share only frontend, configs and testenv.
@@ -56,7 +56,8 @@ var quorumBase = []string{"quorum/core/peers", "quorum/core/roster", "quorum/cor
 var monitorStages = []string{
 	"sentinel/warning", "sentinel/ledger", "sentinel/monitor/env", "sentinel/monitor/observe",
 	"sentinel/monitor/classify", "sentinel/monitor/insync", "sentinel/monitor/rehearsal", "sentinel/monitor/candidate",
-	"sentinel/monitor/outside", "sentinel/monitor/rollcall", "sentinel/monitor/verdict", "sentinel/monitor/failover",
+	"sentinel/monitor/outside", "sentinel/monitor/rollcall", "sentinel/monitor/verdict", "sentinel/monitor/members",
+	"sentinel/monitor/failover",
 }
 
 // clusterParts lists the packages below server/cluster/core. Each may import those before it.
@@ -121,6 +122,7 @@ var rooms = []room{
 	{path: "frontend/mux", floor: 0, may: []string{}, pure: true},
 	{path: "frontend/outlook", floor: 0, may: []string{}, pure: true},
 	{path: "frontend/timers", floor: 0, may: []string{}, pure: true},
+	{path: "frontend/shardlist", floor: 0, may: []string{}, pure: true},
 	{path: "frontend/syncset", floor: 0, may: []string{}, pure: true},
 
 	{path: "frontend/keep", floor: 1, may: []string{"frontend/resp"}, pure: true},
@@ -154,6 +156,7 @@ var rooms = []room{
 	{path: "sentinel/monitor/outside", floor: 2, may: before(monitorStages, "sentinel/monitor/insync"), pure: true},
 	layer(monitorStages, "sentinel/monitor/rollcall", 2),
 	layer(monitorStages, "sentinel/monitor/verdict", 2),
+	layer(monitorStages, "sentinel/monitor/members", 2),
 	layer(monitorStages, "sentinel/monitor/failover", 2),
 	{path: "sentinel/monitor", floor: 2, may: monitorStages, pure: true},
 	{path: "sentinel/link", floor: 3, may: []string{"frontend/resp", "internal/sockets"}},

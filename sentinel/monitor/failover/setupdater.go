@@ -11,6 +11,7 @@ import (
 	"valkey/sentinel/monitor/classify"
 	"valkey/sentinel/monitor/env"
 	"valkey/sentinel/monitor/insync"
+	"valkey/sentinel/monitor/members"
 	"valkey/sentinel/monitor/observe"
 	"valkey/sentinel/monitor/verdict"
 	"valkey/sentinel/warning"
@@ -123,7 +124,9 @@ func (u *SetUpdater) orderFor(s *insync.Server) syncset.Order {
 	case o.Asks(s):
 		return syncset.Order{Verb: syncset.Claim, Claim: o.Agreed.Claim.Number}
 	case s == o.Primary && o.Owns() && s.Report.Run == x.Primary().Run && x.Number.Above(s.Report.Last.Number):
-		return syncset.Order{Verb: syncset.Lead, Set: x}
+		if !members.MayStandAlone(o.Observed(s).Server) {
+			return syncset.Order{Verb: syncset.Lead, Set: x}
+		}
 	case o.MustRenew(s):
 		return syncset.Order{Verb: syncset.Renew, Run: s.Report.Run}
 	case o.MustYield(s) && !u.Judge.Fleet.Primary.Down():

@@ -213,7 +213,7 @@ func (s *Server) Order(then func(refusal string), commands ...[]string) {
 	}, commands...)
 }
 
-// Inquire sends a command that changes nothing. then is not called if the connection breaks first.
+// Inquire sends a command that changes no role. then is not called if the connection breaks first.
 func (s *Server) Inquire(command []string, then func(Reply)) { s.request(then, command) }
 
 // NoteRefusal records why the server has refused an order. An empty why records that it has accepted one.

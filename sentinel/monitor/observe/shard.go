@@ -1,6 +1,11 @@
 package observe
 
-import "valkey/internal/slot"
+import (
+	"strings"
+
+	"valkey/frontend/shardlist"
+	"valkey/internal/slot"
+)
 
 // Shard is what a server's INFO says of its part in a strict cluster. It is zero for any other server.
 type Shard struct {
@@ -12,6 +17,19 @@ type Shard struct {
 	// Ranges are the slots that the shard owns, in the text form of package slot.
 	Ranges string
 
+	// MapSynced is set if the slot map is on the disks of the whole in-sync set.
+	MapSynced bool
+	// Unheard is set if no server has shown a slot map, so that only Cluster and ID are known, from the ledger.
+	Unheard bool
+
+	// NodeID is the server's identity on the cluster bus. Releases that take no [shardlist.Order] do not show it.
+	NodeID string
+	// AnnouncedIP is the value of cluster-announce-ip.
+	AnnouncedIP string
+	BusPort     uint16
+	// LinksDigest changes when the server gains or loses its links with a node.
+	LinksDigest uint64
+
 	// KnownShards is how many shards the server knows, its own included.
 	KnownShards   int
 	UnmetReplicas int
@@ -20,6 +38,9 @@ type Shard struct {
 	// docs/monitoring.md explains the states, under shard_slots and the INFO fields after it.
 	Owned, Exporting, Importing, Prepared, Unsettled, Superseded int
 }
+
+// StandsAlone reports whether the server acts as a standalone one.
+func (s *Shard) StandsAlone() bool { return s.State == "" || s.State == "fleet" }
 
 func (s *Shard) readLine(key, value string) {
 	count := func() int { return int(min(unsigned(value), slot.Count)) }
@@ -30,6 +51,18 @@ func (s *Shard) readLine(key, value string) {
 		s.Cluster = shardID(value)
 	case "shard_id":
 		s.ID = shardID(value)
+	case "shard_map_synced":
+		s.MapSynced = value == "1"
+	case "shard_node_id":
+		if shardlist.IsID(value) {
+			s.NodeID = strings.Clone(value) // The ID may be kept for longer than the text of INFO.
+		}
+	case "shard_announced_ip":
+		s.AnnouncedIP = excerpt(value)
+	case "shard_bus_port":
+		s.BusPort = uint16(unsigned(value))
+	case "shard_links_digest":
+		s.LinksDigest = unsigned(value)
 	case "shard_slot_ranges":
 		s.Ranges = value
 	case "shard_known_shards":
@@ -60,7 +93,8 @@ func shardID(text string) string {
 }
 
 // Shard returns what the primary's INFO says about the fleet's slots, or nil if the fleet is not a shard of a strict
-// cluster. If the primary is down or has no slot map, the latest INFO of any server with a map is used, however old.
+// cluster. If the primary is down or has no slot map, the latest INFO of any server with a map is used, however old,
+// and otherwise the ledger.
 func (f *Fleet) Shard() *Shard {
 	var last *Server
 	if primary := f.Current(); primary.Profile.Shard.ID != "" {
@@ -74,8 +108,11 @@ func (f *Fleet) Shard() *Shard {
 			last = s
 		}
 	}
-	if last == nil {
-		return nil
+	switch {
+	case last != nil:
+		return &last.Profile.Shard
+	case f.Agreed != nil && f.Agreed.Shard.ID != "":
+		return &Shard{Cluster: f.Agreed.Shard.Cluster(), ID: f.Agreed.Shard.ID, Unheard: true}
 	}
-	return &last.Profile.Shard
+	return nil
 }

@@ -1,0 +1,85 @@
+package members
+
+import (
+	"cmp"
+	"maps"
+	"net/netip"
+	"slices"
+
+	"valkey/frontend/shardlist"
+	"valkey/frontend/syncset"
+	"valkey/sentinel/ledger"
+	"valkey/sentinel/monitor/observe"
+)
+
+// Directory lists the servers of one cluster that run with their recorded ID at their recorded address. It is
+// immutable, and replaced only when the list changes.
+type Directory struct {
+	nodes   []shardlist.Node
+	holders map[string]*observe.Server
+}
+
+// Updated returns the directory of a cluster that consists of fleets. That is d itself if nothing has changed. d may
+// be nil.
+func (d *Directory) Updated(fleets []*observe.Fleet) *Directory {
+	next := &Directory{holders: map[string]*observe.Server{}}
+	for _, f := range fleets {
+		if !belongs(f) {
+			continue
+		}
+		for _, recorded := range f.Agreed.Shard.Servers {
+			s := serverAt(f, recorded.Address)
+			if s != nil && isRunning(s) && nodeID(s) == recorded.NodeID && next.holders[recorded.NodeID] == nil {
+				next.add(s)
+			}
+		}
+	}
+	if d != nil && slices.Equal(d.nodes, next.nodes) && maps.Equal(d.holders, next.holders) {
+		return d
+	}
+	return next
+}
+
+func (d *Directory) add(s *observe.Server) {
+	account := &s.Profile.Shard
+	d.holders[account.NodeID] = s
+	// The bus takes no host names.
+	for _, host := range []string{account.AnnouncedIP, cmp.Or(s.Fleet.Hosts[s.Addr.Host], s.Addr.Host)} {
+		if ip, err := netip.ParseAddr(host); err == nil && ip.Zone() == "" {
+			client := netip.AddrPortFrom(ip, uint16(s.Addr.Port))
+			d.nodes = append(d.nodes, shardlist.Node{ID: account.NodeID, Client: client, BusPort: account.BusPort})
+			return
+		}
+	}
+}
+
+// isCopy reports whether another process has a right to the node ID of s. That process must have answered since s was
+// first seen: otherwise s may be the same server at a new address.
+func (d *Directory) isCopy(s *observe.Server) bool {
+	holder := d.holders[nodeID(s)]
+	return holder != nil && nodeID(holder) == nodeID(s) && holder.RunID != s.RunID &&
+		holder.InfoAsked > s.StartedAt && s.InfoAsked > holder.StartedAt
+}
+
+// belongs reports whether f is a shard that all nodes should know. One without slots that only a minority watches may
+// have been removed while those sentinels were away.
+func belongs(f *observe.Fleet) bool {
+	if f.Agreed == nil || f.Agreed.Shard.ID == "" {
+		return false
+	}
+	return f.Shard().Owned > 0 || 2*len(f.Agreed.Watchers) > len(f.Standing.Members)
+}
+
+// serverAt returns the server of f at an address of an in-sync set, or nil.
+func serverAt(f *observe.Fleet, address string) *observe.Server {
+	a, _ := ledger.AddrOf(syncset.Member{Address: address}) // A malformed address matches no server.
+	if f.Same(a, f.Primary.Addr) {
+		return f.Primary
+	}
+	return f.Replica(a)
+}
+
+func isRunning(s *observe.Server) bool { return s.Informed() && !s.Loading && !s.Gone() }
+
+// nodeID returns "" for a server that takes no [shardlist.Order].
+func nodeID(s *observe.Server) string { return s.Profile.Shard.NodeID }
