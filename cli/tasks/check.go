@@ -59,7 +59,7 @@ func planCheck(_ context.Context, r *runner, _ []string) (*plan, error) {
 	}
 	return &plan{direct: func(ctx context.Context) error {
 		var failed error
-		troubled := map[string]string{} // the warnings of strict clusters, by cluster id
+		clusters := map[string]string{} // the warnings of strict clusters, by cluster id
 		for i, name := range names {
 			if ctx.Err() != nil {
 				return report.ErrInterrupted
@@ -75,13 +75,18 @@ func planCheck(_ context.Context, r *runner, _ []string) (*plan, error) {
 			if found.hasGaps() {
 				failed = errGaps
 			}
-			if found.clusterWarnings != "" {
-				troubled[found.cluster] = found.clusterWarnings
+			if found.cluster != "" {
+				clusters[found.cluster] = cmp.Or(found.clusterWarnings, clusters[found.cluster])
 			}
 		}
-		for _, id := range slices.Sorted(maps.Keys(troubled)) {
-			r.ui.Say("\nGap: in the cluster %s, %s", id, troubled[id])
-			failed = errGaps
+		for _, id := range slices.Sorted(maps.Keys(clusters)) {
+			if checkRoutes(ctx, r, id) {
+				failed = errGaps
+			}
+			if clusters[id] != "" {
+				r.ui.Say("\nGap: in the cluster %s, %s", id, clusters[id])
+				failed = errGaps
+			}
 		}
 		return failed
 	}}, nil
