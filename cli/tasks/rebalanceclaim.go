@@ -13,8 +13,7 @@ import (
 // above any version that a lost shard's slot map may have reached, as each move adds only one.
 const claimLead = 1_000_000
 
-// addClaims adds steps that assign the slots which no shard owns, and updates shares to match. A shard that still holds
-// hidden keys of such a slot gets it, as those may be the last copy.
+// addClaims adds steps that assign the slots which no shard owns, and updates shares to match.
 func (t *reshaping) addClaims(p *plan, shares []share) error {
 	unowned := slot.Every().Without(t.cluster.ownedSlots())
 	if unowned.Empty() {
@@ -25,8 +24,15 @@ func (t *reshaping) addClaims(p *plan, shares []share) error {
 	}
 	p.doubt("no shard owns %s, as after the loss of a shard or of its disks. They are claimed, and serve again "+
 		"without the keys that are lost. A former owner that returns hides its keys", describeSlots(unowned))
+	t.distribute(p, shares, unowned)
+	return nil
+}
+
+// distribute is addClaims without its checks. A shard that holds hidden keys of an unowned slot gets it, as those may
+// be the last copy.
+func (t *reshaping) distribute(p *plan, shares []share, unowned *slot.Set) {
 	for i, s := range t.cluster.shards {
-		hidden := commonSlots(unowned, s.slotMap.slots(slotSuperseded))
+		hidden := commonSlots(unowned, s.slotMap.slots(slotSuperseded, slotPrepared))
 		shares[i].slots.Join(hidden)
 		unowned = unowned.Without(hidden)
 	}
@@ -41,14 +47,14 @@ func (t *reshaping) addClaims(p *plan, shares []share) error {
 				"claim %s for %s", describeSlots(claimed), s.name)
 		}
 	}
-	return nil
 }
 
 // checkNoneMissing fails if any shard may be missing from c. It is stricter than checkWhole, for steps that would harm
 // a shard that is merely unreachable.
 func (c *strictCluster) checkNoneMissing() error {
 	if len(c.unread) > 0 {
-		return fmt.Errorf("%w; if that primary is gone for good, run SENTINEL REMOVE on each sentinel", c.unread[0])
+		return fmt.Errorf("%w; if that primary is gone for good, run shard remove --dead for a shard, and otherwise "+
+			"SENTINEL REMOVE on each sentinel", c.unread[0])
 	}
 	for _, s := range c.shards {
 		if err := c.checkKnownTo(s); err != nil {

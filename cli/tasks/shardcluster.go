@@ -78,7 +78,8 @@ func (s *strictShard) checkAtRest() error {
 		return retry.Busy(fmt.Errorf("%s is moving slots", s.name))
 	case info.Int("shard_prepared_slots") > 0 || !s.slotMap.slots(slotPrepared).Empty():
 		return fmt.Errorf("%s has yet to learn from their source whether it owns %s; if that shard is gone for good, "+
-			"SLOTMAP CLAIM keeps their keys", s.name, describeSlots(s.slotMap.slots(slotPrepared)))
+			"shard remove --dead keeps their keys, and if it has lost its data, SLOTMAP CLAIM does",
+			s.name, describeSlots(s.slotMap.slots(slotPrepared)))
 	case info["shard_map_synced"] != "1":
 		return fmt.Errorf("the slot map of %s has yet to reach the disks of all its members", s.name)
 	}

@@ -21,6 +21,14 @@ type removal struct {
 
 func planShardRemove(ctx context.Context, r *runner, args []string) (*plan, error) {
 	name := args[0]
+	// Without a slot map, a shard has no keys that could move. Why it has none is for planDeadRemoval to judge.
+	switch s, _ := readShard(r.dir, name); {
+	case s == nil && (r.opts.dead || isKnownShard(r.dir, name)):
+		return planDeadRemoval(ctx, r, name)
+	case r.opts.dead && !s.owned().Empty():
+		return nil, fmt.Errorf("%s is not dead: %s answers with its slots. Without --dead, the task moves their keys "+
+			"away. If the shard does not serve, check tells what it needs", name, s.speaker)
+	}
 	reshaping, err := newReshaping(ctx, r, name, name)
 	if err != nil {
 		return nil, err
@@ -30,26 +38,33 @@ func planShardRemove(ctx context.Context, r *runner, args []string) (*plan, erro
 		return nil, err
 	}
 	leaver := c.named(name)
-	if t.nodeIDs, err = leaver.nodeIDs(); err != nil {
+	shards, err := shardsOnBus(leaver.speaker)
+	if err != nil {
 		return nil, err
+	}
+	for _, node := range shards[leaver.id] {
+		t.nodeIDs = append(t.nodeIDs, node["id"])
 	}
 	p := t.newPlan("Remove the shard " + name)
-	if err := r.dir.leaveOutSilentSentinels(p, t.staying()[0].fleet, "run SENTINEL REMOVE "+name+" on it"); err != nil {
-		return nil, err
-	}
 	if err := t.addMoves(p, planTransfers(t.shares(), false)); err != nil {
 		return nil, err
 	}
 	p.add(t.awaitEmptied, "wait until no other shard depends on %s", name)
-	p.add(t.forget, "have the other shards forget its servers")
-	p.add(t.unwatch, "have the sentinels stop watching it")
-	r.dir.answering(t.staying())
-	r.dir.noteAbsent(p, "when it has returned, run CLUSTER FORGET on it for "+strings.Join(t.nodeIDs, ", "))
 	p.result = func() string {
 		return fmt.Sprintf("%s is removed, and its servers can be stopped: %s. Now %s.", name,
 			remote.Addresses(leaver.servers()), t.describeShares())
 	}
-	return p, nil
+	return p, t.addForgetting(p)
+}
+
+// addForgetting adds the steps that take the shard off the bus and out of the sentinels' care. The sentinels come last,
+// so that an interrupted task finds the shard again.
+func (t *removal) addForgetting(p *plan) error {
+	p.add(t.forget, "have the other shards forget its servers")
+	p.add(t.unwatch, "have the sentinels stop watching it")
+	t.dir.answering(t.staying())
+	t.dir.noteAbsent(p, "when it has returned, run CLUSTER FORGET on it for "+strings.Join(t.nodeIDs, ", "))
+	return t.dir.leaveOutSilentSentinels(p, t.staying()[0].fleet, "run SENTINEL REMOVE "+t.leaving+" on it")
 }
 
 func (t *removal) staying() []*strictShard {
@@ -72,28 +87,6 @@ func (t *removal) checkRemovable() error {
 	return nil
 }
 
-// nodeIDs returns the cluster node ids of the shard's servers, including any that are down, as s.speaker knows them.
-// The primary's comes last.
-func (s *strictShard) nodeIDs() (ids []string, err error) {
-	own, err := s.speaker.Repeatable("CLUSTER", "MYID")
-	if err != nil {
-		return nil, err
-	}
-	members, err := membersOf(s.speaker)
-	head := own.Str
-	for _, m := range members {
-		if m.ID == own.Str && m.Primary != "" {
-			head = m.Primary
-		}
-	}
-	for _, m := range members {
-		if m.Primary == head {
-			ids = append(ids, m.ID)
-		}
-	}
-	return append(ids, head), err
-}
-
 // awaitEmptied waits until the other shards durably own all slots. Until then, one of them may have to ask this shard
 // how a move has ended.
 func (t *removal) awaitEmptied(ctx context.Context) error {
@@ -107,18 +100,19 @@ func (t *removal) awaitEmptied(ctx context.Context) error {
 		return fmt.Errorf("%s has got %s meanwhile", t.leaving, describeSlots(slot.Every().Without(others)))
 	}
 	awaitNoticed(ctx, t.runner, t.staying()...)
-	return nil
+	return t.awaitInformed(ctx)
 }
 
-// forget sends CLUSTER FORGET for the leaving shard to all other nodes. It first waits until every node knows where the
-// slots went: FORGET spreads over the bus, and would leave an uninformed node with no owner for them.
-func (t *removal) forget(ctx context.Context) error {
-	for _, visit := range []func(*remote.Node) error{t.checkInformed, t.forgetAt} {
-		if err := t.wait.settle(ctx, func() error { return remote.Each(t.dir.answering(t.staying()), visit) }); err != nil {
-			return err
-		}
-	}
-	return nil
+// awaitInformed waits until every node knows where the slots went. CLUSTER FORGET would leave an uninformed node with
+// no owner for them.
+func (t *removal) awaitInformed(ctx context.Context) error {
+	return t.visitStaying(ctx, t.checkInformed)
+}
+
+func (t *removal) forget(ctx context.Context) error { return t.visitStaying(ctx, t.forgetAt) }
+
+func (t *removal) visitStaying(ctx context.Context, visit func(*remote.Node) error) error {
+	return t.wait.settle(ctx, func() error { return remote.Each(t.dir.answering(t.staying()), visit) })
 }
 
 // leaversAt returns the leaving shard's entries in n's CLUSTER NODES.

@@ -54,11 +54,11 @@ func parseSlotMap(v resp.Value) (m slotMap, err error) {
 	return m, nil
 }
 
-// slots returns the slots that are in the given state.
-func (m slotMap) slots(state string) *slot.Set {
+// slots returns the slots that are in any of the given states.
+func (m slotMap) slots(states ...string) *slot.Set {
 	var ranges []slot.Range
 	for _, run := range m {
-		if run.state == state {
+		if slices.Contains(states, run.state) {
 			ranges = append(ranges, run.Range)
 		}
 	}
@@ -128,8 +128,7 @@ func (c *strictCluster) checkKnownTo(s *strictShard) error {
 	if len(c.unread) > 0 {
 		err = fmt.Errorf("%w: %w", err, c.unread[0])
 	}
-	return fmt.Errorf("%w; if a shard is gone for good, run SENTINEL REMOVE on each sentinel, and CLUSTER FORGET for "+
-		"each of its nodes on every remaining server", err)
+	return fmt.Errorf("%w; %s", err, adviceOnAbsentShard)
 }
 
 // readShard reads the shard name from the first of its servers that answers. It returns nil and no error for a fleet

@@ -77,22 +77,21 @@ func (a *automation) retiredNodes() (retired []sentinels.Row, err error) {
 	}); err != nil {
 		return nil, err
 	}
-	nodes, err := nodesOfShard(f.primary)
+	shards, err := shardsOnBus(f.primary)
+	nodes := shards[f.primary.Info["shard_id"]]
 	return slices.DeleteFunc(nodes, func(row sentinels.Row) bool { return slices.Contains(ids, row["id"]) }), err
 }
 
-// nodesOfShard returns what CLUSTER SHARDS says of each node in a server's own shard.
-func nodesOfShard(n *remote.Node) ([]sentinels.Row, error) {
+// shardsOnBus returns what a server's CLUSTER SHARDS says of each node, by shard ID.
+func shardsOnBus(n *remote.Node) (map[string][]sentinels.Row, error) {
 	v, err := n.Repeatable("CLUSTER", "SHARDS")
+	shards := map[string][]sentinels.Row{}
 	for _, entry := range v.Elems {
-		if sentinels.Fields(entry)["id"] != n.Info["shard_id"] {
-			continue
-		}
 		for i := 0; i+1 < len(entry.Elems); i += 2 {
 			if entry.Elems[i].Str == "nodes" {
-				return sentinels.Rows(entry.Elems[i+1]), nil
+				shards[sentinels.Fields(entry)["id"]] = sentinels.Rows(entry.Elems[i+1])
 			}
 		}
 	}
-	return nil, err
+	return shards, err
 }

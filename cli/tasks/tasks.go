@@ -79,7 +79,7 @@ var all = []task{
 		planShardAdd},
 	{"rebalance", "", "--yes", "Move slots until all shards have equal shares, while clients go on. After an " +
 		"interruption, run it again.", planRebalance},
-	{"shard remove", "NAME", "--yes", "Move a shard's slots to the others, and take it out of the cluster and the " +
+	{"shard remove", "NAME", "--dead --yes", "Move a shard's slots to the others, and take it out of the cluster and the " +
 		"sentinels' care.", planShardRemove},
 	{"set-aside list", "", "", "List the data that servers have set aside, because it may hold acknowledged writes that " +
 		"the primary lacks. The set-aside tasks also work on one server, without --sentinel.", planKeptList},
@@ -113,6 +113,7 @@ type settings struct {
 	serverList, founder string
 
 	shard string
+	dead  bool
 
 	authUser, authPassFile string
 }
@@ -188,6 +189,8 @@ func table() options.Table[settings] {
 			Set: options.Text(func(s *settings) *string { return &s.command })},
 		{Names: "--skip", Value: "<host,...>", Text: "rolling: machines that are done already.",
 			Set: options.Text(func(s *settings) *string { return &s.skip })},
+		{Names: "--dead", Text: "shard remove: the shard's servers are gone for good, so give up its keys.",
+			Set: options.Switch(func(s *settings) { s.dead = true })},
 		{Names: "--auth-user", Value: "<user>", Text: "shard add: the sentinels log in to the shard as this user; by " +
 			"default as they do to the other shards, or else as the task does.",
 			Set: options.Text(func(s *settings) *string { return &s.authUser })},
