@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"valkey/cli/preflight"
 	"valkey/cli/report"
 	"valkey/internal/slot"
 )
@@ -38,6 +39,7 @@ func planRebalance(ctx context.Context, r *runner, _ []string) (*plan, error) {
 	if err := t.addClaims(p, shares); err != nil {
 		return nil, err
 	}
+	t.compareClaimants(p, shares)
 	if err := t.addMoves(p, planTransfers(shares, true)); err != nil {
 		return nil, err
 	}
@@ -192,7 +194,7 @@ func (t *reshaping) addMoves(p *plan, transfers []transfer) error {
 		if err := checkTransfer(source, target, tr.slots); err != nil {
 			return err
 		}
-		if err := checkModules(source.primary, t.dir.answering([]*strictShard{target})); err != nil {
+		if err := t.examineMove(p, source, target); err != nil {
 			return err
 		}
 		if t.sizes[tr.from] == nil {
@@ -202,6 +204,9 @@ func (t *reshaping) addMoves(p *plan, transfers []transfer) error {
 			}
 			t.sizes[tr.from] = sizes
 			doubtAdopted(t.runner, p, source, "From the first move on")
+			if source.owned().Len() == slot.Count {
+				p.include(preflight.Strays(source.primary, t.serversOf(source)))
+			}
 		}
 		bytes := t.sizes[tr.from].of(tr.slots)
 		incoming[tr.to] += bytes

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"valkey/cli/preflight"
 	"valkey/cli/remote"
 	"valkey/cli/report"
 	"valkey/cli/sentinels"
@@ -30,7 +31,8 @@ func (s *strictShard) measureSlots() (*slotSizes, error) {
 		switch {
 		case keys > 0:
 			sizes[n] = int64(float64(bytes) * float64(sizes[n]) / float64(keys))
-		case len(databasesWithKeys(s.primary)) > 0: // SLOT-STATS misses the keys of other databases, so divide evenly.
+		case len(preflight.DatabasesWithKeys(s.primary)) > 0:
+			// SLOT-STATS misses the keys of other databases, so divide evenly.
 			sizes[n] = bytes / int64(owned.Len())
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"valkey/cli/preflight"
 	"valkey/cli/remote"
 	"valkey/cli/sentinels"
 )
@@ -144,9 +145,9 @@ func (t *addition) checkUnused(n *remote.Node) error {
 	switch {
 	case n.Info["shard_state"] != stateFleet:
 		return fmt.Errorf("%s is or was part of a cluster. If it has been removed, stop it and empty its data folder", n)
-	case len(databasesWithKeys(n)) > 0 && t.watched != nil && t.cluster == nil:
+	case len(preflight.DatabasesWithKeys(n)) > 0 && t.watched != nil && t.cluster == nil:
 		return fmt.Errorf("%s has keys: shard adopt %s keeps them", n, t.name)
-	case len(databasesWithKeys(n)) > 0:
+	case len(preflight.DatabasesWithKeys(n)) > 0:
 		return fmt.Errorf("%s has keys, and a new shard must be empty", n)
 	case n.Info["role"] == "slave" && !follows(n, t.primary):
 		return fmt.Errorf("%s is a replica of %s:%s", n, n.Info["master_host"], n.Info["master_port"])

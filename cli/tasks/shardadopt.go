@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"valkey/cli/clusternodes"
+	"valkey/cli/preflight"
 	"valkey/cli/remote"
 	"valkey/cli/retry"
 )
@@ -30,6 +31,11 @@ func planShardAdopt(ctx context.Context, r *runner, args []string) (*plan, error
 		},
 	}
 	s, err := readShard(r.dir, name)
+	if s != nil && err == nil {
+		servers := r.dir.answering([]*strictShard{s})
+		p.include(preflight.PlainBus(servers))
+		err = preflight.CheckBusProtocol(servers)
+	}
 	switch {
 	case err != nil:
 		return nil, err
@@ -56,16 +62,25 @@ func checkAdoption(ctx context.Context, r *runner, p *plan, name string) error {
 	if err != nil {
 		return err
 	}
-	noteOtherDatabases(p, f.primary)
+	p.include(preflight.OtherDatabases(f.primary))
 	if unready := checkConvertible(f); unready != nil {
-		noteMultiKeyCommands(p, f)
+		p.include(preflight.MultiKeyCommands(f.primary, f.servers()))
+		p.include(preflight.PlainBus(f.servers()))
 		for _, note := range p.notes {
 			r.ui.Say("Note: %s", note)
 		}
 		return unready
 	}
-	if err := noteMisfits(r, p, f); err != nil {
+	if err := preflight.CheckBusProtocol(f.servers()); err != nil {
 		return err
+	}
+	misfits, clean, err := preflight.Misfits(f.primary, f.servers())
+	if err != nil {
+		return err
+	}
+	p.include(misfits)
+	if clean {
+		r.ui.Checked("no client has sent a command that a cluster refuses")
 	}
 	checkBusPorts(r, p, f.servers())
 	clusters, _, err := strictClusters(r.dir)

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"net"
 	"slices"
-	"strconv"
 	"strings"
 
+	"valkey/cli/preflight"
 	"valkey/cli/remote"
 )
 
@@ -66,6 +66,9 @@ func checkStartedAsShard(servers []*remote.Node) error {
 	if lines.Len() > 0 {
 		return errors.New("change the servers' files, and start them again:" + lines.String())
 	}
+	if err := preflight.CheckBusProtocol(servers); err != nil {
+		return err
+	}
 	return remote.Each(servers, func(n *remote.Node) error {
 		if n.Info["shard_state"] == "" {
 			return fmt.Errorf("%s has started without min-sync-replicas, as a node of an ordinary cluster", n)
@@ -75,8 +78,9 @@ func checkStartedAsShard(servers []*remote.Node) error {
 }
 
 // checkBusPorts tries to connect to each server's cluster bus port. A failure only makes the task ask the operator for
-// confirmation, as a firewall may open those ports to the servers alone.
+// confirmation, as a firewall may open those ports to the servers alone. So does a bus that lacks TLS.
 func checkBusPorts(r *runner, p *plan, servers []*remote.Node) {
+	p.include(preflight.PlainBus(servers))
 	var closed []string
 	for _, n := range servers {
 		address := net.JoinHostPort(n.Target.Host, n.Info["shard_bus_port"])
@@ -93,27 +97,4 @@ func checkBusPorts(r *runner, p *plan, servers []*remote.Node) {
 		return
 	}
 	r.ui.Checked("every server has the directives of a shard, and its bus port is open")
-}
-
-// databasesWithKeys returns the number of keys by database, from a server's info.
-func databasesWithKeys(n *remote.Node) map[int]int64 {
-	found := map[int]int64{}
-	for field, value := range n.Info {
-		number, isDatabase := strings.CutPrefix(field, "db")
-		if db, err := strconv.Atoi(number); isDatabase && err == nil && infoValue(value, "keys") > 0 {
-			found[db] = infoValue(value, "keys")
-		}
-	}
-	return found
-}
-
-// infoValue returns the number called name in an INFO value such as "keys=1,expires=0", or 0 if it is missing.
-func infoValue(list, name string) int64 {
-	for pair := range strings.SplitSeq(list, ",") {
-		if value, found := strings.CutPrefix(pair, name+"="); found {
-			n, _ := strconv.ParseInt(value, 10, 64)
-			return n
-		}
-	}
-	return 0
 }

@@ -2,6 +2,7 @@ package outlook
 
 import (
 	"hash/crc32"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -14,6 +15,9 @@ var compared = [...]string{
 	"notify-keyspace-events", "maxclients", "timeout", "proto-max-bulk-len", "client-query-buffer-limit",
 	"client-output-buffer-limit", "busy-reply-threshold",
 }
+
+// Directives returns the names of the directives that should match across a failover.
+func Directives() []string { return slices.Clone(compared[:]) }
 
 // Settings holds a digest of each directive that should match across a failover (see [compared]), or 0 for one that the
 // server does not report.

@@ -284,10 +284,14 @@ var rooms = []room{
 	{path: "cli/retry", floor: 0, may: []string{}, pure: true},
 	{path: "cli/report", floor: 0, may: []string{}},
 	{path: "cli/remote", floor: 4, may: []string{"cli/client", "cli/retry", "cli/sentinels", "frontend/resp"}},
+	{path: "cli/preflight", floor: 4, may: []string{
+		"cli/client", "cli/remote", "cli/report", "cli/sentinels", "configs", "frontend/outlook", "frontend/resp",
+	}},
 	{path: "cli/clusters", floor: 4, may: []string{
 		"cli/client", "cli/options", "cli/reply", "cli/clusternodes", "frontend/resp", "internal/vfs", "internal/datafile",
 	}},
 	{path: "cli/tasks", floor: 4, may: []string{
+		"cli/preflight",
 		"cli/sentinels", "cli/client", "cli/options", "cli/manual", "cli/reply", "frontend/resp", "internal/vfs",
 		"store/...", "configs", "internal/upgrade", "internal/datafile",
 		"cli/clusternodes", "cli/remote", "cli/report", "cli/retry",

@@ -1,0 +1,23 @@
+// Package preflight examines servers before a fleet becomes a shard and before slots move, which cannot simply be
+// undone. It only reads. Where the task's user may not read something, it says so and goes on.
+package preflight
+
+import "fmt"
+
+// Finding is something that the operator should know before going on. It never contains a password or its hash.
+type Finding struct {
+	Text string
+	// Doubt is set if the operator has to confirm.
+	Doubt bool
+}
+
+// Findings is the result of a check.
+type Findings []Finding
+
+func (f *Findings) note(format string, args ...any) {
+	*f = append(*f, Finding{Text: fmt.Sprintf(format, args...)})
+}
+
+func (f *Findings) doubt(format string, args ...any) {
+	*f = append(*f, Finding{Text: fmt.Sprintf(format, args...), Doubt: true})
+}
