@@ -170,7 +170,9 @@ func (d *directory) claim(sender *member, claimed *topology.Slots) {
 func (d *directory) updated(m *wire.Message) {
 	n, about := d.n, d.n.known(m.About)
 	switch {
-	case about == nil || about == n.myself:
+	case about == n.myself:
+	case about == nil: // The rival may have led this shard before all its servers lost their nodes files.
+		d.outbid = d.outbid || m.Claim.Epoch >= n.myself.epoch
 	case about.shard == n.myself.shard:
 		d.led(about, m.Claim.Epoch)
 	case m.Claim.Epoch >= n.myself.epoch && m.Claim.Slots.Meets(&n.myself.slots):
