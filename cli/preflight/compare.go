@@ -49,6 +49,12 @@ func Compare(shard string, model *remote.Node, servers []*remote.Node, aspects .
 	return f
 }
 
+// IsMissing reports whether any of servers is seen to lack an item that model has.
+func (a Aspect) IsMissing(model *remote.Node, servers []*remote.Node) bool {
+	differing, _ := a.differences(model, servers) // Compare names what cannot be read.
+	return slices.ContainsFunc(slices.Collect(maps.Keys(differing)), func(d difference) bool { return d.missing })
+}
+
 // differences returns the servers that have each difference, and the error of the first that cannot be read.
 func (a Aspect) differences(model *remote.Node, servers []*remote.Node) (map[difference][]*remote.Node, error) {
 	wanted, failure := a.read(model)

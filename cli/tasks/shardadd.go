@@ -12,6 +12,8 @@ import (
 	"time"
 	"unicode"
 
+	"valkey/cli/client"
+	"valkey/cli/preflight"
 	"valkey/cli/remote"
 	"valkey/internal/slot"
 )
@@ -27,6 +29,8 @@ type addition struct {
 	listed []*remote.Node
 	// primary is the listed server that is, or is to be, the shard's primary.
 	primary *remote.Node
+	// mapped is the likeliest primary among the listed servers that have a slot map, or nil.
+	mapped *remote.Node
 
 	// cluster is the cluster to join, or nil if the shard starts a new one.
 	cluster *strictCluster
@@ -56,6 +60,9 @@ func planShardAdd(ctx context.Context, r *runner, args []string) (*plan, error) 
 		healthy: func() error { return nil }, // Each step waits for its own preconditions.
 		abort:   func() string { return "No other shard has changed: run the task again to finish" },
 	}
+	if err := t.findMapped(); err != nil {
+		return nil, err
+	}
 	if err := t.findCluster(ctx, p); err != nil {
 		return nil, err
 	}
@@ -66,16 +73,33 @@ func planShardAdd(ctx context.Context, r *runner, args []string) (*plan, error) 
 	if err != nil {
 		return nil, err
 	}
-	if t.isShard() && len(t.strays()) == 0 && len(watch.missing) == 0 && checkFounded(t.dir, t.name) == nil &&
-		t.checkMet(false) == nil {
+	switch {
+	case t.isForgotten():
+		t.addWatchingAgain(p, watch)
+		return p, nil
+	case len(watch.missing) == 0 && t.isComplete():
 		return unchangedPlan(r, p, t.name+" is a shard already"), nil
 	}
 	return p, t.addSteps(p, watch)
 }
 
+// isFresh reports whether the shard has no slots yet, and so takes its users and functions from t.model.
+func (t *addition) isFresh() bool {
+	return t.model != nil && (!t.isShard() || t.cluster.named(t.name).owned().Empty())
+}
+
+// isComplete reports whether the servers need nothing more.
+func (t *addition) isComplete() bool {
+	if !t.isShard() || len(t.strays()) > 0 || checkFounded(t.dir, t.name) != nil || t.checkMet(false) != nil {
+		return false
+	}
+	return !t.isFresh() || !preflight.Functions.IsMissing(t.model.speaker, t.listed) &&
+		len(preflight.MissingUsers(t.model.speaker, t.listed)) == 0
+}
+
 func (t *addition) addSteps(p *plan, watch *watch) error {
 	checkBusPorts(t.runner, p, t.listed)
-	fresh := t.model != nil && (!t.isShard() || t.cluster.named(t.name).owned().Empty())
+	fresh := t.isFresh()
 	p.add(t.link, "make the other servers replicas of %s, and rewrite their files", t.primary.Target.Address())
 	p.add(watch.begin, "have the sentinels watch %s, and wait until it could fail over", t.name)
 	if t.cluster == nil {
@@ -114,6 +138,12 @@ func (t *addition) findCluster(ctx context.Context, p *plan) error {
 	if err != nil {
 		return err
 	}
+	if c == nil && t.mapped != nil {
+		if len(clusters) > 0 {
+			p.doubt("these servers belong to another cluster than %s, and stay there", clusters[0].shards[0].name)
+		}
+		return nil
+	}
 	if c == nil {
 		return t.checkFirst(p, unread)
 	}
@@ -130,6 +160,9 @@ func (t *addition) findCluster(ctx context.Context, p *plan) error {
 
 // choose returns the cluster that the shard is to join, or nil if there is none yet.
 func (t *addition) choose(clusters []*strictCluster) (*strictCluster, error) {
+	if t.mapped != nil {
+		return t.clusterOfMapped(clusters)
+	}
 	for _, name := range []string{t.name, t.dir.group.Name()} {
 		if i := slices.IndexFunc(clusters, func(c *strictCluster) bool { return c.named(name) != nil }); i >= 0 {
 			return clusters[i], nil
@@ -163,6 +196,9 @@ func (t *addition) checkFirst(p *plan, unread []error) error {
 // link makes the other listed servers replicas of t.primary. It runs before the sentinels watch the shard, so that they
 // discover the replicas at once.
 func (t *addition) link(ctx context.Context) error {
+	if err := remote.Each(t.listed, t.reserve); err != nil {
+		return err
+	}
 	primary := t.primary.Target
 	for _, n := range t.strays() {
 		if err := n.Order("REPLICAOF", primary.Host, strconv.Itoa(primary.Port)); err != nil {
@@ -177,7 +213,7 @@ func (t *addition) link(ctx context.Context) error {
 			return err
 		}
 	}
-	if t.watched != nil { // The primary may change, and the next step waits for the replicas.
+	if t.watched != nil || t.mapped != nil { // The primary may change, and the next step waits for the replicas.
 		return nil
 	}
 	f := &fleet{name: t.name, primary: t.primary}
@@ -187,6 +223,24 @@ func (t *addition) link(ctx context.Context) error {
 		}
 		return remote.Each(t.replicas(), f.checkReplica)
 	})
+}
+
+// reserve keeps a new shard's server from taking keys as a standalone one, from the moment when the sentinels let it
+// serve. Servers of 0.6.0 cannot do that.
+func (t *addition) reserve(n *remote.Node) error {
+	if t.mapped != nil || t.watched != nil || n.Info["shard_node_id"] == "" {
+		return nil
+	}
+	command := []string{"SLOTMAP", "JOIN"}
+	if t.cluster != nil {
+		command = append(command, t.cluster.id)
+	}
+	err := n.Order(command...)
+	if client.Code("NOPERM").In(remote.Refusal(err)) {
+		t.ui.Say("      Keep clients away until the task has ended: %v", err)
+		return nil
+	}
+	return err
 }
 
 // beginCluster makes the shard the first of a new cluster. SLOTMAP ADOPT takes all slots in one atomic step, so that no

@@ -36,10 +36,10 @@ func (t *addition) checkServers(p *plan) error {
 	if err := checkStartedAsShard(t.listed); err != nil {
 		return err
 	}
-	if err := t.choosePrimary(); err != nil {
+	if err := t.choosePrimary(p); err != nil {
 		return err
 	}
-	if err := remote.Each(t.listed, t.checkUnused); err != nil {
+	if err := remote.Each(t.listed, t.checkUnused); err != nil || t.isForgotten() {
 		return err
 	}
 	switch needed := int(t.primary.Info.Int("min_sync_replicas")) + 1; {
@@ -100,7 +100,11 @@ func (t *addition) listedAs(row sentinels.Row) *remote.Node {
 
 // choosePrimary sets t.primary to the first listed server, unless the sentinels or the existing replication links
 // already show another primary.
-func (t *addition) choosePrimary() error {
+func (t *addition) choosePrimary(p *plan) error {
+	if t.isForgotten() {
+		t.primary = t.mapped
+		return t.checkForgotten(p)
+	}
 	if t.watched != nil {
 		if t.primary = t.listedAs(t.watched.record); t.primary == nil {
 			return fmt.Errorf("the name %s is taken, by the primary %s", t.name, t.watched.record.Addr())
@@ -129,13 +133,19 @@ func (t *addition) replicas() []*remote.Node {
 	return slices.DeleteFunc(slices.Clone(t.listed), func(n *remote.Node) bool { return n == t.primary })
 }
 
-// strays returns the listed servers that do not replicate t.primary yet.
+// strays returns the listed servers that do not replicate t.primary yet. Those of a forgotten shard that have
+// its data are left to the sentinels.
 func (t *addition) strays() []*remote.Node {
-	return slices.DeleteFunc(t.replicas(), func(n *remote.Node) bool { return follows(n, t.primary) })
+	return slices.DeleteFunc(t.replicas(), func(n *remote.Node) bool {
+		return follows(n, t.primary) || t.isForgotten() && n.Info["shard_id"] != ""
+	})
 }
 
 func (t *addition) checkUnused(n *remote.Node) error {
-	if t.isShard() && n.Info["shard_id"] == t.cluster.named(t.name).id {
+	if n.Info["shard_id"] != "" { // findMapped has checked that all slot maps are of one shard.
+		if t.primary.Info["shard_id"] == "" {
+			return fmt.Errorf("%s has a shard's data, which the primary %s lacks", n, t.primary.Target.Address())
+		}
 		return nil
 	}
 	expected := 0
@@ -143,12 +153,12 @@ func (t *addition) checkUnused(n *remote.Node) error {
 		expected = len(t.replicas()) - len(t.strays())
 	}
 	switch {
-	case n.Info["shard_state"] != stateFleet:
-		return fmt.Errorf("%s is or was part of a cluster. If it has been removed, stop it and empty its data folder", n)
 	case len(preflight.DatabasesWithKeys(n)) > 0 && t.watched != nil && t.cluster == nil:
 		return fmt.Errorf("%s has keys: shard adopt %s keeps them", n, t.name)
 	case len(preflight.DatabasesWithKeys(n)) > 0:
 		return fmt.Errorf("%s has keys, and a new shard must be empty", n)
+	case t.mapped == nil && knowsOtherNodes(n):
+		return fmt.Errorf("%s is or was part of a cluster. If it has been removed, stop it and delete its nodes.conf", n)
 	case n.Info["role"] == "slave" && !follows(n, t.primary):
 		return fmt.Errorf("%s is a replica of %s:%s", n, n.Info["master_host"], n.Info["master_port"])
 	case len(n.Followers()) > expected:
@@ -164,6 +174,11 @@ func (t *addition) checkUnused(n *remote.Node) error {
 		}
 	}
 	return err
+}
+
+func knowsOtherNodes(n *remote.Node) bool {
+	members, _ := membersOf(n) // A server that acts as a standalone one refuses the question.
+	return len(members) > 1
 }
 
 // checkCanLogIn refuses a server that requires a password but has no primaryauth, and so could not log in to its

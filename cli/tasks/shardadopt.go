@@ -103,7 +103,8 @@ func foundShard(ctx context.Context, r *runner, name string, words ...string) er
 			return err
 		}
 		_, err = f.primary.Do(append([]string{"SLOTMAP"}, words...)...)
-		if strings.HasPrefix(remote.Refusal(err), "ERR") {
+		// After SLOTMAP JOIN, the server may have written the map by itself meanwhile.
+		if strings.HasPrefix(remote.Refusal(err), "ERR") && f.primary.Refresh() == nil && f.primary.Info["shard_id"] == "" {
 			return retry.Final(err)
 		}
 		return err

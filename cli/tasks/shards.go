@@ -13,12 +13,8 @@ import (
 	"valkey/internal/slot"
 )
 
-// The values of shard_state in INFO that tasks act on. In state "fleet" the servers have no slot map yet. In state
-// "adopted" the shard has all slots, and still serves non-cluster clients.
-const (
-	stateFleet   = "fleet"
-	stateAdopted = "adopted"
-)
+// stateAdopted is the shard_state in INFO of a shard that has all slots, and still serves non-cluster clients.
+const stateAdopted = "adopted"
 
 // The states of a slot range in a shard's map that tasks distinguish. "prepared": the range has arrived, but its source
 // has not confirmed that yet. "given": it has moved away. "superseded": it has a newer owner, so its keys are hidden.
