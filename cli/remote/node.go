@@ -271,3 +271,6 @@ func (n *Node) Followers() []sentinels.Row {
 func (n *Node) CountedMemory() int64 {
 	return n.Info.Int("used_memory") - n.Info.Int("mem_not_counted_for_evict")
 }
+
+// HasSlots reports whether the last INFO is that of a node of a cluster.
+func (n *Node) HasSlots() bool { return n.Info["cluster_enabled"] == "1" || n.Info["shard_id"] != "" }

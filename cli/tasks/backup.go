@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -87,20 +88,29 @@ func (b *backup) findFleets() (err error) {
 		return retry.Final(err)
 	case err != nil:
 		return err
-	case b.scope.cluster != nil:
-		return b.pickShards()
-	}
-	b.picks = []*pick{{backup: b, name: b.scope.names[0]}}
-	return nil
-}
-
-func (b *backup) chooseSources() error {
-	for _, p := range b.picks {
-		if err := p.chooseSource(); err != nil {
+	case b.scope.isSharded():
+		if err := b.scope.cluster.checkOwners(); err != nil {
 			return err
 		}
 	}
+	for _, name := range b.scope.names {
+		if c := b.scope.cluster; c != nil && c.named(name).speaker.Info.Int("shard_superseded_slots") > 0 {
+			b.ui.Caveat("%s hides superseded keys, which the backup leaves out: status says how to save them", name)
+		}
+		if !b.scope.isSharded() || !b.scope.cluster.named(name).owned().Empty() {
+			b.picks = append(b.picks, &pick{backup: b, name: name})
+		}
+	}
 	return nil
+}
+
+func (b *backup) chooseSources() error { return every(b.picks, (*pick).chooseSource) }
+
+func (b *backup) sources() (servers []*remote.Node) {
+	for _, p := range b.picks {
+		servers = append(servers, p.source.Node)
+	}
+	return servers
 }
 
 // origin names the server or shards that are dumped, for the plan shown to the user.
@@ -158,10 +168,8 @@ func (b *backup) result() string {
 	if b.draft != nil {
 		b.destination = b.draft.name
 	}
-	var from []*remote.Node
 	mayBeStale := false
 	for _, p := range b.picks {
-		from = append(from, p.source.Node)
 		mayBeStale = mayBeStale || p.source.mayBeStale
 		if p.source.caveat != "" {
 			b.ui.Say("Note: %s", p.source.caveat)
@@ -170,7 +178,7 @@ func (b *backup) result() string {
 	if !mayBeStale {
 		recordBackup(b.runner, b.scope.names, b.dump)
 	}
-	return fmt.Sprintf("Saved %s from %s to %s.", b.dump, remote.Addresses(from), b.destination)
+	return fmt.Sprintf("Saved %s from %s to %s.", b.dump, remote.Addresses(b.sources()), b.destination)
 }
 
 // stream writes the dump to out and verifies it on the way, without a temporary file. The dump's last bytes are written
@@ -226,51 +234,41 @@ func (b *backup) receive(ctx context.Context) (err error) {
 	return b.fetchDump(ctx, b.draft)
 }
 
+// fetchDump writes one dump with the keys of all shards. It retries if a slot move completed between two shards'
+// snapshots. The snapshots begin within moments of each other, so the next try may well fall between two moves.
 func (b *backup) fetchDump(ctx context.Context, to io.Writer) error {
-	if b.scope.cluster != nil {
-		return b.fetchShards(ctx, to)
+	const triesMax = 3
+	if !b.scope.isSharded() {
+		return b.picks[0].fetchFromAny(ctx, to)
 	}
-	return b.picks[0].fetchFromAny(ctx, to)
+	scratch := os.TempDir()
+	if b.draft != nil {
+		scratch = filepath.Dir(b.draft.Name())
+	}
+	for try := 1; ; try++ {
+		err := b.files.fetchMerged(ctx, b.sources(), scratch, to, func(i int, part *fetched) error {
+			if err := b.picks[i].complete(ctx, part); err != nil {
+				return fmt.Errorf("%s: %w", b.picks[i].name, err)
+			}
+			return nil
+		})
+		if !errors.Is(err, errMoved) || try == triesMax {
+			return err
+		}
+		b.ui.Say("      slots have moved, so the shards are copied again")
+	}
 }
 
 // checkContents fails if the dump, though well-formed, may lack data. A cluster's shard dumps were already checked
 // before they were merged.
 func (b *backup) checkContents() error {
 	switch {
-	case b.scope.cluster != nil:
+	case b.scope.isSharded():
 		return nil
 	case b.dump.head[rdb.AuxSlotMap] != "":
 		return errLateShard(b.scope.names[0])
 	}
 	return b.picks[0].source.vouchesFor(b.dump)
-}
-
-// fetchFromAny fetches a dump from the chosen source. If that is a replica and sends no bytes at all, as when its disk
-// is full, it moves on to the next source.
-func (p *pick) fetchFromAny(ctx context.Context, to io.Writer) error {
-	for {
-		out := &tally{to: to}
-		err := p.files.fetch(ctx, p.source.Node, out)
-		if err == nil || out.used || ctx.Err() != nil || p.source.Info["role"] == "master" {
-			return err
-		}
-		p.dir.leaveOut(p.source.Node, "gives no dump")
-		if p.wait.settle(ctx, p.chooseSource) != nil {
-			return err
-		}
-		p.ui.Say("Note: the dump comes from %s, after this failure: %v", p.source.Target.Address(), err)
-	}
-}
-
-// tally is a writer that records whether anything was written.
-type tally struct {
-	to   io.Writer
-	used bool
-}
-
-func (t *tally) Write(b []byte) (int, error) {
-	t.used = true
-	return t.to.Write(b)
 }
 
 func (b *backup) check(ctx context.Context) (err error) {

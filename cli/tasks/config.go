@@ -43,10 +43,9 @@ type change struct {
 	// trouble is why the fleet was unhealthy before the task began, or nil.
 	trouble error
 
+	rules policy
 	// doubts lists the consequences of the new value that the operator must confirm.
 	doubts []string
-	// isWatched is set if the shard accepted writes before the task began, and so must continue to.
-	isWatched bool
 
 	before map[*remote.Node]string
 	// touched lists the servers that may have the new value, in the order in which they got it.
@@ -54,6 +53,9 @@ type change struct {
 	// rewritten lists the servers whose configuration files may have the new value.
 	rewritten []*remote.Node
 }
+
+// changes holds one change for each shard. They succeed or are undone together.
+type changes []*change
 
 // planConfigSet is planConfig under the name "config set". Without a terminal it asks no question, since scripts use
 // those words as a plain command.
@@ -75,9 +77,8 @@ func planConfig(ctx context.Context, r *runner, args []string) (*plan, error) {
 	}
 	first := all[0]
 	p := &plan{
-		title:   fmt.Sprintf("Set %s to %s on all servers of %s", first.name, first.show(first.value), within),
-		abort:   all.undo,
-		healthy: func() error { return all.each((*change).healthy) },
+		title: fmt.Sprintf("Set %s to %s on all servers of %s", first.name, first.show(first.value), within),
+		abort: all.undo,
 		result: func() string {
 			for _, c := range all {
 				c.warnOfNextFailure()
@@ -86,11 +87,8 @@ func planConfig(ctx context.Context, r *runner, args []string) (*plan, error) {
 			return "OK"
 		},
 	}
-	if len(all) == 1 {
-		first.addSteps(p)
-	} else {
-		all.addSteps(p)
-	}
+	p.healthy = func() error { return every(all.inFocus(p), (*change).healthy) }
+	all.addSteps(p)
 	for _, c := range all {
 		c.addNotes(p)
 	}
@@ -98,10 +96,8 @@ func planConfig(ctx context.Context, r *runner, args []string) (*plan, error) {
 	for _, c := range all {
 		c.addDoubts(p)
 	}
-	if len(all) > 1 {
-		all.guardWrites(r)
-	} else if !first.lacksPrimary() {
-		r.wait.guardWrites(first.fleet.name, first.checkWrites)
+	if watched := those(all, (*change).takesWrites); len(watched) > 0 {
+		r.wait.guardWrites(within.String(), func() error { return every(changes(watched).inFocus(p), (*change).checkWrites) })
 	}
 	return p, nil
 }
@@ -122,9 +118,10 @@ func prepareChanges(ctx context.Context, r *runner, name, value string) (within 
 	if within, err = lockScope(ctx, r, r.wait.timeout, within); err != nil {
 		return within, nil, err
 	}
+	rules := policy{changesLinks: true}
 	patientUntil := time.Now().Add(briefTrouble) // All shards share one deadline, as one dead machine affects many.
 	for _, primary := range within.names {
-		c := &change{runner: r, name: name, value: value, before: map[*remote.Node]string{}}
+		c := &change{runner: r, name: name, value: value, rules: rules, before: map[*remote.Node]string{}}
 		if err := c.findServers(ctx, primary, time.Until(patientUntil)); err != nil {
 			return within, nil, err
 		}
@@ -134,24 +131,46 @@ func prepareChanges(ctx context.Context, r *runner, name, value string) (within 
 		if err := c.prepare(ctx); err != nil {
 			return within, nil, err
 		}
+		rules.majoritySuffices = rules.majoritySuffices || c.trouble != nil
 		all = append(all, c)
 	}
 	return within, all, nil
 }
 
-func (c *change) addSteps(p *plan) {
-	for _, n := range c.order {
-		if n == c.fleet.primary && c.name == "min-sync-replicas" && c.value != "0" {
-			p.add(c.awaitStrictSentinels, "wait until the sentinels are ready for strict mode")
-		}
-		p.add(func(ctx context.Context) error { return c.set(ctx, n) }, "set it on %s, which has %s",
-			n.Target.Address(), c.show(c.before[n]))
-	}
-	for _, n := range c.order {
-		if n.Info["config_file"] != "" {
-			p.add(func(ctx context.Context) error { return c.rewrite(ctx, n) }, "rewrite the file of %s", n.Target.Address())
+func (all changes) inFocus(p *plan) changes {
+	return those(all, func(c *change) bool { return p.covers(c.fleet.name) })
+}
+
+// addSteps leaves the last server of each shard, normally its primary, until the others of all shards have the value.
+func (all changes) addSteps(p *plan) {
+	for _, c := range all {
+		for _, n := range c.order[:len(c.order)-1] {
+			c.addSet(p, n)
 		}
 	}
+	for _, c := range all {
+		c.addSet(p, c.order[len(c.order)-1])
+	}
+	for _, c := range all {
+		for _, n := range c.order {
+			if n.Info["config_file"] != "" {
+				p.addFor([]string{c.fleet.name}, func(ctx context.Context) error { return c.rewrite(ctx, n) },
+					"rewrite the file of %s", n.Target.Address())
+			}
+		}
+	}
+}
+
+func (c *change) addSet(p *plan, n *remote.Node) {
+	if n == c.fleet.primary && c.name == "min-sync-replicas" && c.value != "0" && n.Info["shard_id"] == "" {
+		p.add(c.awaitStrictSentinels, "wait until the sentinels are ready for strict mode")
+	}
+	p.addFor([]string{c.fleet.name}, func(ctx context.Context) error { return c.set(ctx, n) },
+		"set it on %s, which has %s", n.Target.Address(), c.show(c.before[n]))
+}
+
+func (c *change) takesWrites() bool {
+	return !c.lacksPrimary() && c.wait.canWatch(c.fleet.name, c.checkWrites)
 }
 
 func (c *change) addNotes(p *plan) {
@@ -213,8 +232,7 @@ func (c *change) healthy() error {
 	case c.trouble != nil:
 		return c.fleet.checkPrimary()
 	}
-	_, err := unchanged(c.dir, c.fleet, c.policy())
-	return err
+	return checkUnchanged(c.dir, c.fleet, c.rules)
 }
 
 func (c *change) lacksPrimary() bool { return slices.Contains(c.dir.absent, c.fleet.primary) }
@@ -223,7 +241,7 @@ func (c *change) lacksPrimary() bool { return slices.Contains(c.dir.absent, c.fl
 // with the servers that answer.
 func (c *change) findServers(ctx context.Context, name string, patience time.Duration) error {
 	c.trouble = c.wait.within(ctx, patience, func() (err error) {
-		c.fleet, err = survey(c.dir, name, c.policy())
+		c.fleet, err = survey(c.dir, name, c.rules)
 		return err
 	})
 	if c.trouble == nil {
@@ -364,8 +382,4 @@ func (c *change) undo() (failures []string) {
 		}
 	}
 	return failures
-}
-
-func (c *change) policy() policy {
-	return policy{changesLinks: true, majoritySuffices: len(c.dir.absent) > 0}
 }

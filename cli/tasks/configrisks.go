@@ -187,3 +187,14 @@ func (c *change) repeatedDumps(dump need) need {
 		return one
 	}
 }
+
+// checkShardValue refuses the values that no shard can have, or that must differ between the nodes of a cluster.
+func checkShardValue(name, value string) error {
+	switch {
+	case name == "min-sync-replicas" && value == "0", name == "appendonly" && strings.EqualFold(value, "no"):
+		return fmt.Errorf("the shards of a strict cluster cannot do without %s", name)
+	case strings.HasPrefix(name, "cluster-announce-"):
+		return fmt.Errorf("%s %s", name, isAddress)
+	}
+	return nil
+}

@@ -41,6 +41,9 @@ func newDirectory(group *sentinels.Group) *directory {
 	return d
 }
 
+// onBus reports whether the task runs under --cluster.
+func (d *directory) onBus() bool { return d.seed != "" }
+
 func (d *directory) close() {
 	for _, n := range slices.Concat(d.sentinels, d.own) {
 		n.Close()

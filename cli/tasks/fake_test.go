@@ -15,7 +15,12 @@ import (
 // sends back the result, which must be in RESP.
 func fakeNode(t *testing.T, kind string, answer func(command string) string) *remote.Node {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	return fakeNodeAt(t, "127.0.0.1", kind, answer)
+}
+
+func fakeNodeAt(t *testing.T, host, kind string, answer func(command string) string) *remote.Node {
+	t.Helper()
+	l, err := net.Listen("tcp", host+":0")
 	must(t, err)
 	var running sync.WaitGroup
 	serve := func(conn net.Conn) {
@@ -36,7 +41,7 @@ func fakeNode(t *testing.T, kind string, answer func(command string) string) *re
 		}
 	})
 	n := &remote.Node{Kind: kind, Target: client.Local()}
-	n.Target.Port = l.Addr().(*net.TCPAddr).Port
+	n.Target.Host, n.Target.Port = host, l.Addr().(*net.TCPAddr).Port
 	t.Cleanup(func() {
 		n.Close()
 		l.Close()

@@ -2,7 +2,6 @@ package tasks
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -98,32 +97,28 @@ func hasMajority(s *remote.Node, name string) bool {
 func notWatched(err error) bool { return client.NoSuchPrimary.In(remote.Refusal(err)) }
 
 // settled waits until the fleet name is healthy, and returns it.
-func settled(ctx context.Context, r *runner, name string, rules policy) (*fleet, error) {
-	return settledBy(ctx, r, name, func(name string) (*fleet, error) { return survey(r.dir, name, rules) })
-}
-
-func settledBy(ctx context.Context, r *runner, name string, look func(string) (*fleet, error)) (f *fleet, err error) {
-	err = r.wait.settle(ctx, func() (err error) {
-		f, err = look(name)
+func settled(ctx context.Context, r *runner, name string, rules policy) (f *fleet, err error) {
+	err = r.wait.forHealth(ctx, name, func() (err error) {
+		f, err = survey(r.dir, name, rules)
 		return err
 	})
-	if err != nil && !retry.IsFinal(err) && ctx.Err() == nil {
-		err = fmt.Errorf("%s is not healthy %w", name, err)
-	}
 	return f, err
 }
 
-// unchanged is the health check for a task's plan. It reads the fleet's state again, and returns an error that is not
-// retried if the fleet has a server that planned lacks.
-func unchanged(d *directory, planned *fleet, rules policy) (*fleet, error) {
+// checkUnchanged surveys a fleet again, and also fails if it has a server that planned lacks.
+func checkUnchanged(d *directory, planned *fleet, rules policy) error {
 	f, err := survey(d, planned.name, rules)
 	if err != nil {
-		return nil, err
+		return err
 	}
+	return f.checkNoneJoined(planned)
+}
+
+func (f *fleet) checkNoneJoined(planned *fleet) error {
 	for _, n := range f.servers() {
 		if !slices.Contains(planned.servers(), n) {
-			return nil, retry.Finalf("%s has joined %s meanwhile", n, f.name)
+			return retry.Finalf("%s has joined %s meanwhile", n, f.name)
 		}
 	}
-	return f, nil
+	return nil
 }

@@ -20,7 +20,7 @@ const catchUpMax = time.Second
 
 var errUnlinked = errors.New(unlinked)
 
-// policy says which faults a health check lets pass. The zero value lets none pass.
+// policy adapts the health check to a task.
 type policy struct {
 	// majoritySuffices accepts a majority of the sentinels, for a task that stops none of them.
 	majoritySuffices bool
@@ -29,6 +29,8 @@ type policy struct {
 	// changesLinks ignores the connection failures that failover rehearsals find, since the task itself may cause or cure
 	// them.
 	changesLinks bool
+	// needsSpare also requires that any one server could stop, for a task that restarts them.
+	needsSpare bool
 }
 
 // survey returns the fleet name with fresh INFO from its servers, or why it is not healthy. In a healthy fleet, every

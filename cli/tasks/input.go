@@ -29,14 +29,6 @@ type input struct {
 	file *os.File
 }
 
-// checkAnswerable refuses to read both a dump and the operator's answer from standard input.
-func checkAnswerable(r *runner, name string) error {
-	if name == standardStream && (r.ui.Terminal || !r.ui.Yes && !r.opts.dryRun) {
-		return errors.New("- takes the dump from a pipe or a redirection, which cannot also answer: add --yes")
-	}
-	return nil
-}
-
 // openInput opens and verifies the dump name. A pipe or a compressed file is first copied to a scratch file in folder.
 func (w *workspace) openInput(ctx context.Context, name, folder string) (in *input, err error) {
 	in = &input{name: name}
@@ -50,15 +42,6 @@ func (w *workspace) openInput(ctx context.Context, name, folder string) (in *inp
 		return nil, err
 	}
 	return in, w.checkInput(ctx, in)
-}
-
-// openWhole is like openInput, for a dump that is to replace all data.
-func (w *workspace) openWhole(ctx context.Context, name, folder string) (*input, error) {
-	in, err := w.openInput(ctx, name, folder)
-	if err == nil && in.partial {
-		return nil, errPartial(in.name)
-	}
-	return in, err
 }
 
 func (w *workspace) checkInput(ctx context.Context, in *input) (err error) {
@@ -90,7 +73,8 @@ func (w *workspace) openPlain(ctx context.Context, name, folder string) (*os.Fil
 	case err != nil:
 		return nil, err
 	case info.IsDir():
-		return nil, fmt.Errorf("%s is a folder: name one of its backups; %s makes a dump of an AOF folder", name, dumpOfLog)
+		return nil, fmt.Errorf("%s is a folder: name one of its backups, or a folder of --cluster backup, which has "+
+			"a %s; %s makes a dump of an AOF folder", name, layoutFile, dumpOfLog)
 	case info.Mode().IsRegular() && !isGzip(head) && !isZstd(head):
 		return f, nil
 	}

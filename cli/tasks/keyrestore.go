@@ -5,11 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"strings"
 	"time"
 
 	"valkey/cli/report"
+	"valkey/cli/retry"
 	"valkey/store"
 	"valkey/store/kinds"
 )
@@ -20,12 +20,14 @@ import (
 // differences in a scratch file (keycompare.go). Then, batch by batch, the task saves the present values (keysaved.go),
 // and replaces each key only if it still has the saved value (keyswap.go).
 type keyRestore struct {
-	*restore
-	source *keySource
-	// subject names the fleet, cluster or server.
-	subject string
-	targets []*keyTarget
-	healthy func() error
+	*runner
+	restoreTarget
+	places
+	// before holds the shards as they were at the start.
+	before   []shard
+	tendedAt time.Time
+	source   *clusterBackup
+	targets  []*keyTarget
 	// scale is an empty store, in which values are built to learn their size.
 	scale *store.Store
 
@@ -67,7 +69,7 @@ func (n *keyCounts) String() string {
 func (s *settings) restoresKeys() bool { return s.selection.given() || s.deleteExtra || s.fromSetAside }
 
 // planKeyRestore plans the restore of some keys of the dump name.
-func planKeyRestore(ctx context.Context, r *runner, name string, find shardFinder) (_ *plan, err error) {
+func planKeyRestore(ctx context.Context, r *runner, name string) (_ *plan, err error) {
 	switch {
 	case !r.opts.selection.given():
 		return nil, errors.New("--delete-extra and --set-aside need --keys or --database; --keys '*' takes every key")
@@ -76,21 +78,15 @@ func planKeyRestore(ctx context.Context, r *runner, name string, find shardFinde
 	case r.opts.inPlace:
 		return nil, errors.New("--in-place replaces all data, so it excludes --keys and --database")
 	}
-	k := &keyRestore{restore: &restore{runner: r}}
-	beside := name
-	if r.opts.fromSetAside {
-		beside = "."
-	} else if exists(filepath.Join(name, layoutFile)) {
-		beside = filepath.Join(name, layoutFile)
-	}
-	if err := cmp.Or(checkAnswerable(r, name), k.nameReplaced(beside, ".rdb")); err != nil {
+	k := &keyRestore{runner: r}
+	if k.places, err = choosePlaces(r, name, ".rdb"); err != nil {
 		return nil, err
 	}
 	if k.scale, err = store.New(store.Options{Databases: 1, Kinds: kinds.All()}); err != nil {
 		return nil, err
 	}
 	r.files.open = append(r.files.open, k.scale)
-	if err := k.findTargets(ctx, find); err != nil {
+	if err := k.findTargets(ctx); err != nil {
 		return nil, err
 	}
 	if err := k.compare(ctx, name); err != nil {
@@ -102,7 +98,7 @@ func planKeyRestore(ctx context.Context, r *runner, name string, find shardFinde
 
 func (k *keyRestore) planChanges() *plan {
 	p := &plan{
-		title: fmt.Sprintf("Restore %s of %s from %s (taken at %s)", k.opts.selection, k.subject, k.source.name,
+		title: fmt.Sprintf("Restore %s of %s from %s (taken at %s)", k.opts.selection, k.top, k.source.name,
 			k.source.dumps[0].taken()),
 		healthy: k.healthy,
 		abort: func() string {
@@ -133,7 +129,7 @@ func (k *keyRestore) planChanges() *plan {
 	p.add(k.apply, "%s, %s", changes, saving)
 	p.addRecovery(k.awaitReplicas, "wait until the replicas have the changes")
 	if k.planned.total() > 0 {
-		p.question = fmt.Sprintf("In %s, %s?", k.subject, changes)
+		p.question = fmt.Sprintf("In %s, %s?", k.top, changes)
 	}
 	k.dir.noteAbsent(p, "it catches up when it returns")
 	return p
@@ -231,6 +227,21 @@ func (k *keyRestore) awaitReplicas(ctx context.Context) error {
 	}
 	if evictions != nil {
 		k.ui.Say("Warning: while the task ran, %s", strings.Join(evictions, ", and "))
+	}
+	return nil
+}
+
+func (k *keyRestore) healthy() error {
+	for i, s := range k.shards {
+		if err := k.top.check(s); err != nil {
+			return err
+		}
+		if s.primary != k.before[i].primary {
+			return retry.Finalf("%s has become the primary", s.primary)
+		}
+		if err := s.checkUnmoved(&k.before[i].slots); err != nil {
+			return err
+		}
 	}
 	return nil
 }

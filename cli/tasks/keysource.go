@@ -57,52 +57,39 @@ func (s selection) String() string {
 	return text
 }
 
-// keySource holds the verified dumps from which keys are restored. In the slots that it owns, a key that it lacks did
-// not exist; about other slots it says nothing.
-type keySource struct {
-	*clusterBackup
-	name string
-}
-
 func errPartial(name string) error {
 	return fmt.Errorf("%s holds only some keys, so all others would be lost: restore it with --keys '*' or another "+
 		"pattern, and without --delete-extra", name)
 }
 
-func (k *keyRestore) openSource(ctx context.Context, name string) (_ *keySource, err error) {
-	s := &keySource{name: name}
-	var in *input
-	switch {
-	case k.opts.fromSetAside:
-		in, err = k.openKept(ctx, name)
-	case exists(filepath.Join(name, layoutFile)):
-		s.clusterBackup, err = k.files.openClusterBackup(ctx, name, k.scratch)
+func (k *keyRestore) openSource(ctx context.Context, name string) (s *clusterBackup, err error) {
+	if k.opts.fromSetAside {
+		s, err = k.openKept(ctx, name)
+	} else {
+		s, err = k.files.openBackup(ctx, name, k.scratch)
+	}
+	if err != nil || s.isFolder() {
 		return s, err
-	default:
-		in, err = k.files.openInput(ctx, name, k.scratch)
 	}
-	if err != nil {
-		return nil, err
-	}
+	in := s.dumps[0]
 	if pattern := in.head[rdb.AuxPattern]; pattern != "" && pattern == string(k.opts.selection.pattern) {
 		in.partial = false // The file has every selected key.
 	}
 	if in.partial && k.opts.deleteExtra && in.head[rdb.AuxDeleted] == "" {
 		return nil, errPartial(in.name)
 	}
-	s.name = in.name
-	if len(k.targets) == 1 && in.head[rdb.AuxSlotMap] == "" { // Slots play no part, which saves a pass over the file.
-		s.clusterBackup = &clusterBackup{dumps: []*shardDump{{input: in}}, owned: *slot.Every()}
-	} else if s.clusterBackup, err = k.files.backupOf(ctx, in, k.scratch); err != nil {
-		return nil, err
+	if len(k.targets) > 1 || in.head[rdb.AuxSlotMap] != "" { // Otherwise slots play no part.
+		if err := s.scan(ctx); err != nil {
+			return nil, err
+		}
 	}
-	switch d := s.dumps[0]; {
+	switch {
 	case in.partial:
 		s.owned = slot.Set{}
-	case len(k.targets) > 1 && !d.hasMap:
+	case len(k.targets) > 1 && !in.hasMap:
 		// The file may be of one node, and does not say which slots that had.
 		for _, t := range k.targets {
-			if !d.filled.Meets(&t.slots) {
+			if !in.filled.Meets(&t.slots) {
 				s.owned = *s.owned.Without(&t.slots)
 				k.ui.Caveat("the file has no key of the slots of %s, whose keys stay as they are", t.Node)
 			}
@@ -112,7 +99,7 @@ func (k *keyRestore) openSource(ctx context.Context, name string) (_ *keySource,
 }
 
 // openKept makes a dump of a set-aside item, which lasts only as an open file.
-func (k *keyRestore) openKept(ctx context.Context, name string) (in *input, err error) {
+func (k *keyRestore) openKept(ctx context.Context, name string) (_ *clusterBackup, err error) {
 	d := &keptDump{runner: k.runner, destination: filepath.Join(k.scratch, "dump.rdb")}
 	if d.item, err = findKeptItem(k.runner, name); err != nil {
 		return nil, err
@@ -128,7 +115,7 @@ func (k *keyRestore) openKept(ctx context.Context, name string) (in *input, err 
 	if err != nil {
 		return nil, err
 	}
-	in = &input{name: d.item.id()}
+	in := &input{name: d.item.id()}
 	if in.file, err = k.files.openPlain(ctx, d.made, k.scratch); err != nil {
 		return nil, err
 	}
@@ -139,19 +126,13 @@ func (k *keyRestore) openKept(ctx context.Context, name string) (in *input, err 
 	if kept, err := time.Parse(time.RFC3339, d.item.Row["time"]); err == nil && form != "dump" {
 		in.head["ctime"] = strconv.FormatInt(kept.Unix(), 10) // The dump itself has only just been made.
 	}
-	return in, nil
+	return k.files.backupOf(in, k.scratch), nil
 }
 
 // eachSelected calls visit once for each selected key of the source.
 func (k *keyRestore) eachSelected(ctx context.Context, visit func(*rdb.Item) error) error {
 	for _, d := range k.source.dumps {
-		wanted := func(db int, key []byte) bool {
-			if !k.opts.selection.has(db, key) {
-				return false
-			}
-			later := k.source.moved[keyName{db, string(key)}]
-			return !d.hidden.Has(slot.Of(key)) && (later == nil || later == d)
-		}
+		wanted := func(db int, key []byte) bool { return k.opts.selection.has(db, key) && k.source.counts(d, db, key) }
 		x := rdb.Extraction{Kinds: k.scale.Kinds(), Wanted: wanted, Visit: visit}
 		if err := k.files.extract(ctx, d.file, d.partial, x); err != nil {
 			return err

@@ -129,7 +129,7 @@ func (t *keyTarget) swap(changes []keyChange, checks bool, done *keyCounts) (mis
 			missed = append(missed, *c)
 		}
 	}
-	bySlot := hasSlots(t.Node)
+	bySlot := t.HasSlots()
 	for run := range runs(changes, pipelineBytes, false) {
 		var scripts [][]keyChange
 		for keys := range runs(run, scriptBytes, bySlot) {
@@ -203,7 +203,7 @@ func (t *keyTarget) queueScript(keys []keyChange, checks bool) {
 func (t *keyTarget) swapLarge(c *keyChange, checks bool) (made bool, err error) {
 	key, n := string(c.key), slot.Of(c.key)
 	staging := stagingKey
-	if hasSlots(t.Node) {
+	if t.HasSlots() {
 		staging = keyIn(slot.SetOf(slot.Range{First: n, Last: n}), stagingKey)
 	}
 	if checks {

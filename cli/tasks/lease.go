@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"net/url"
 	"os"
 	"slices"
 	"strings"
@@ -42,8 +43,13 @@ type lease struct {
 	held []string
 
 	// checks carries requests from [lease.check] to the goroutine that runs [lease.keep]. Closing it ends that goroutine.
-	checks chan chan error
+	checks chan leaseCheck
 	ended  chan struct{}
+}
+
+type leaseCheck struct {
+	names   []string
+	verdict chan error
 }
 
 // newHolder returns a unique name for this run of a task, as shown in HISTORY. It has a random part, since containers
@@ -56,7 +62,7 @@ func newHolder(task string) string {
 func isDenial(err error) bool { return strings.HasPrefix(remote.Refusal(err), "NOLEASE") }
 
 func (r *runner) newLease(names ...string) *lease {
-	l := &lease{holder: r.holder, names: slices.Clone(names), checks: make(chan chan error), ended: make(chan struct{})}
+	l := &lease{holder: r.holder, names: slices.Clone(names), checks: make(chan leaseCheck), ended: make(chan struct{})}
 	for _, s := range r.dir.presentSentinels() {
 		own := s.Another()
 		own.Patience = renewalMax
@@ -75,7 +81,7 @@ func (r *runner) lock(ctx context.Context, patience time.Duration, names ...stri
 	l, began := r.newLease(names...), time.Now()
 	var last error
 	err := r.wait.within(ctx, patience, func() error {
-		last = l.hold()
+		last = l.hold(names)
 		electing := strings.HasPrefix(remote.Refusal(last), "NOQUORUM") &&
 			time.Since(began) < min(briefTrouble, r.wait.timeout/2)
 		if isDenial(last) || electing {
@@ -92,10 +98,10 @@ func (r *runner) lock(ctx context.Context, patience time.Duration, names ...stri
 	return err
 }
 
-// hold takes or renews the lease of every primary.
-func (l *lease) hold() (first error) {
+// hold takes or renews the leases of the named primaries.
+func (l *lease) hold(names []string) (first error) {
 	parent := os.Getenv(holderVariable)
-	for _, name := range l.names {
+	for _, name := range names {
 		switch err := l.send(name, "HOLD", l.holder); {
 		case err == nil:
 			l.granted = true
@@ -146,11 +152,14 @@ var errNoLeases = errors.New("the sentinels that answer are Valkey's, or of rele
 func (l *lease) keep() {
 	defer close(l.ended)
 	var denial error
-	renew := func() {
+	renew := func(names []string) {
 		if retry.IsFinal(denial) {
 			return
 		}
-		if err := l.hold(); err == nil || isDenial(err) {
+		if names == nil || denial != nil {
+			names = l.names
+		}
+		if err := l.hold(names); err == nil || isDenial(err) {
 			denial = err
 		}
 	}
@@ -158,31 +167,31 @@ func (l *lease) keep() {
 	for {
 		select {
 		case <-tick:
-			renew()
-		case verdict, open := <-l.checks:
+			renew(nil)
+		case asked, open := <-l.checks:
 			if !open {
 				return
 			}
 			if l.granted || denial != nil { // Renew now, as the process may have been suspended since the last renewal.
-				renew()
+				renew(asked.names)
 			}
-			verdict <- denial
+			asked.verdict <- denial
 		}
 	}
 }
 
 // check returns an error if another task holds the lease, in which case this task must take no further step. l may be
-// nil.
+// nil. If names are given, it relies on the last renewal for the other primaries.
 //
 // An error that is not final means that this task has never had the lease, and is worth retrying, since the holder may
 // be long gone. For example, a sentinel that has just been upgraded finds in its log the lease of the task that
 // downgraded it to a release without leases. It takes one lease period to see that this lease is not being renewed.
-func (l *lease) check() error {
+func (l *lease) check(names ...string) error {
 	if l == nil {
 		return nil
 	}
 	verdict := make(chan error, 1)
-	l.checks <- verdict
+	l.checks <- leaseCheck{names, verdict}
 	return <-verdict
 }
 
@@ -224,4 +233,26 @@ func recordBackup(r *runner, names []string, d *dump) {
 	if err != nil && !errors.Is(err, errNoLeases) {
 		r.ui.Say("Note: the sentinels have not recorded this backup: %v", err)
 	}
+}
+
+// keepOthersOut excludes concurrent tasks. Without sentinels there is no task lease to do that. So a task names its
+// connection to each node, and then looks for another task's name in CLIENT LIST. Of two tasks, at least the later one
+// stops. The name disappears with the connection. A task that has begun does not stop for another.
+func keepOthersOut(r *runner, n *remote.Node, hasBegun bool) error {
+	const prefix = "valkey-cli-task:"
+	if r.opts.dryRun {
+		return nil
+	}
+	own := prefix + url.QueryEscape(r.holder)
+	if err := n.Order("CLIENT", "SETNAME", own); err != nil || hasBegun {
+		return err
+	}
+	clients, err := n.OtherClients()
+	for _, other := range clients {
+		if name, isTask := strings.CutPrefix(other["name"], prefix); isTask && other["name"] != own {
+			holder, _ := url.QueryUnescape(name) // The name is only used in the message.
+			return retry.Finalf("another task is running: %q, as the client %s of %s", holder, other["id"], n)
+		}
+	}
+	return err
 }

@@ -36,7 +36,7 @@ func (m *machine) String() string {
 }
 
 func (m *machine) holds(server *remote.Node) bool {
-	return slices.Contains(m.aliases, server.Target.Host)
+	return slices.Contains(m.aliases, server.Target.Host) || slices.Contains(m.aliases, server.Target.Address())
 }
 
 // machines lists machines in the order in which they were discovered.
@@ -76,6 +76,9 @@ func (all *machines) add(ctx context.Context, f *fleet, listed []*remote.Node) e
 			return err
 		}
 		m.servers = append(m.servers, n)
+	}
+	if len(listed) == 0 {
+		return nil
 	}
 	watchers := []string{announced(f.asked, f.name, listed)}
 	for _, peer := range f.peerRows {
@@ -139,4 +142,7 @@ func withHostAsArgument(command string) string {
 	return b.String()
 }
 
-const hostMark = "{host}"
+const (
+	hostMark = "{host}"
+	portMark = "{port}"
+)

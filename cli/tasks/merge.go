@@ -30,6 +30,28 @@ type fetched struct {
 	err error
 }
 
+// fetchMerged writes one dump with the keys of servers, each of which belongs to another shard. Their own dumps wait in
+// folder. vet gets each of those with the index of its server, and has to return or repair its error.
+func (w *workspace) fetchMerged(
+	ctx context.Context, servers []*remote.Node, folder string, to io.Writer, vet func(int, *fetched,
+	) error) error {
+	parts, err := w.fetchAll(ctx, servers, folder)
+	if err != nil {
+		return err
+	}
+	defer func() {
+		for _, part := range parts {
+			_ = part.file.Close() // Closing frees the unlinked file's disk space.
+		}
+	}()
+	for i := range parts {
+		if err := vet(i, &parts[i]); err != nil {
+			return err
+		}
+	}
+	return w.merge(ctx, parts, to)
+}
+
 // fetchAll downloads a dump from each server to a scratch file in folder. It fetches several at once, since each may
 // wait for repl-diskless-sync-delay, and since that leaves slots less time to move.
 func (w *workspace) fetchAll(ctx context.Context, servers []*remote.Node, folder string) ([]fetched, error) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 )
 
 // planner inspects the fleet, without changing anything, and returns the plan of a task.
@@ -19,6 +20,9 @@ type plan struct {
 
 	// healthy returns why the fleet is not healthy, or nil. Before each step, the task waits for nil.
 	healthy func() error
+	// focus names the shards that the health check and the test writes have to cover at the moment. It is nil for all.
+	// Checking every shard at every step would take quadratic time.
+	focus []string
 	// abort, if not nil, cleans up after a failure or an interruption, and describes the state in which that leaves the
 	// fleet.
 	abort func() string
@@ -35,11 +39,20 @@ type step struct {
 	// recovers marks a step that repairs what an earlier step has disturbed, and so does not wait for a healthy fleet
 	// first.
 	recovers bool
+	// shards names the shards that the step affects. It is nil for all.
+	shards []string
 }
 
 func (p *plan) add(run func(context.Context) error, format string, args ...any) {
-	p.steps = append(p.steps, step{text: fmt.Sprintf(format, args...), run: run})
+	p.addFor(nil, run, format, args...)
 }
+
+// addFor adds a step that affects only the named shards.
+func (p *plan) addFor(shards []string, run func(context.Context) error, format string, args ...any) {
+	p.steps = append(p.steps, step{text: fmt.Sprintf(format, args...), run: run, shards: shards})
+}
+
+func (p *plan) covers(shard string) bool { return p.focus == nil || slices.Contains(p.focus, shard) }
 
 func (p *plan) addRecovery(run func(context.Context) error, text string) {
 	p.steps = append(p.steps, step{text: text, run: run, recovers: true})

@@ -21,6 +21,8 @@ import (
 // slot layout, copying each key's bytes unchanged.
 type clusterBackup struct {
 	files *workspace
+	// name is that of the file or folder, for messages.
+	name string
 	// scratch is the folder for the new dumps.
 	scratch string
 	dumps   []*shardDump
@@ -47,6 +49,55 @@ type shardDump struct {
 	filled slot.Set
 	// slotBytes is how many bytes of the file the keys of each filled slot take.
 	slotBytes map[int]int64
+}
+
+// openBackup opens and verifies a folder of --cluster backup, or a single dump.
+func (w *workspace) openBackup(ctx context.Context, name, scratch string) (*clusterBackup, error) {
+	if isBackupFolder(name) {
+		return w.openClusterBackup(ctx, name, scratch)
+	}
+	in, err := w.openInput(ctx, name, scratch)
+	if err != nil {
+		return nil, err
+	}
+	return w.backupOf(in, scratch), nil
+}
+
+// backupOf returns a single dump as a backup. Until that is scanned, it counts as having all slots, and cannot be cut.
+func (w *workspace) backupOf(in *input, scratch string) *clusterBackup {
+	d := &shardDump{input: in, owned: *slot.Every()}
+	return &clusterBackup{files: w, name: in.name, scratch: scratch, dumps: []*shardDump{d}, owned: d.owned}
+}
+
+// isFolder reports whether the backup is a folder of --cluster backup.
+func (b *clusterBackup) isFolder() bool { return b.moved != nil }
+
+// scan finds the slots of a single dump, which takes a pass over the file. A folder is scanned when it is opened.
+func (b *clusterBackup) scan(ctx context.Context) error {
+	if b.isFolder() {
+		return nil
+	}
+	d := b.dumps[0]
+	b.dumps, b.owned = nil, slot.Set{}
+	if err := b.add(ctx, d); err != nil {
+		return fmt.Errorf("%s: %w", d.name, err)
+	}
+	return nil
+}
+
+// filled returns the slots in which the backup has keys.
+func (b *clusterBackup) filled() *slot.Set {
+	var filled slot.Set
+	for _, d := range b.dumps {
+		filled.Join(&d.filled)
+	}
+	return &filled
+}
+
+// counts reports whether d's copy of a key is neither hidden nor outdated.
+func (b *clusterBackup) counts(d *shardDump, db int, key []byte) bool {
+	later := b.moved[keyName{db, string(key)}]
+	return !d.hidden.Has(slot.Of(key)) && (later == nil || later == d)
 }
 
 // walk calls visit for each item of d's file. Values are skipped, but Item.End gives the offset after each item.
@@ -276,9 +327,9 @@ func (b *clusterBackup) copyInto(ctx context.Context, cuts []*cut, d *shardDump,
 // takerOf returns, as a slice, the one output dump among cuts that gets the key in the item it. It returns nil if no
 // output has the key's slot, or if d's copy of the key is ignored (hidden) or outdated.
 func (b *clusterBackup) takerOf(cuts []*cut, d *shardDump, it *rdb.Item) []*cut {
-	n, later := slot.Of(it.Key), b.moved[keyName{it.DB, string(it.Key)}]
+	n := slot.Of(it.Key)
 	i := slices.IndexFunc(cuts, func(c *cut) bool { return c.slots.Has(n) })
-	if i < 0 || d.hidden.Has(n) || later != nil && later != d {
+	if i < 0 || !b.counts(d, it.DB, it.Key) {
 		return nil
 	}
 	return cuts[i : i+1]

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -16,42 +17,56 @@ import (
 
 var errSaveAndNot = errors.New("--save-to and --no-save exclude each other")
 
-// nameReplaced chooses s.scratch, and the name under which the replaced data is saved. It never reuses an existing
-// name, because after an interrupted restore the first run's file has the original data.
-func (s *restore) nameReplaced(restored, extension string) error {
-	s.scratch = filepath.Dir(restored)
-	// The path names a pipe from the shell, not a real folder.
-	if s.scratch == "/dev" || s.scratch == "/dev/fd" || s.scratch == "/proc/self/fd" {
-		s.scratch = "."
+// places says where a restore writes on this machine.
+type places struct {
+	// replaced is the file, or under --cluster the folder, to which the present data is saved. It is "" with --no-save.
+	replaced string
+	// scratch is the folder for temporary files.
+	scratch string
+}
+
+// choosePlaces chooses the places for a restore from the file or folder restored. It never reuses an existing name,
+// because after an interrupted restore the first run's file has the original data.
+func choosePlaces(r *runner, restored, extension string) (p places, err error) {
+	p.scratch = filepath.Dir(restored)
+	isPipe := p.scratch == "/dev" || p.scratch == "/dev/fd" || p.scratch == "/proc/self/fd"
+	switch {
+	case restored == standardStream && (r.ui.Terminal || !r.ui.Yes && !r.opts.dryRun):
+		return p, errors.New("- takes the dump from a pipe or a redirection, which cannot also answer: add --yes")
+	case r.opts.noSave && r.opts.saveTo != "":
+		return p, errSaveAndNot
+	case isPipe, r.opts.fromSetAside:
+		p.scratch = "."
+	case isBackupFolder(restored):
+		p.scratch = restored
 	}
-	if s.opts.noSave {
-		if s.opts.saveTo != "" {
-			return errSaveAndNot
+	if r.opts.noSave {
+		if checkWritable(p.scratch) != nil {
+			p.scratch = os.TempDir()
 		}
-		if checkWritable(s.scratch) != nil {
-			s.scratch = os.TempDir()
-		}
-		return nil
+		return p, nil
 	}
-	name := cmp.Or(s.opts.saveTo, filepath.Join(s.scratch, time.Now().Format("replaced-20060102-150405")+extension))
-	name, err := checkDestination(filepath.Clean(name))
-	if err != nil {
-		return fmt.Errorf("%w: give a new name for the replaced data with --save-to, or drop it with --no-save", err)
+	name := cmp.Or(r.opts.saveTo, filepath.Join(p.scratch, time.Now().Format("replaced-20060102-150405")+extension))
+	if name, err = checkDestination(filepath.Clean(name)); err != nil {
+		return p, fmt.Errorf("%w: give a new name for the replaced data with --save-to, or drop it with --no-save", err)
 	}
-	s.scratch = filepath.Dir(name)
-	s.replaced = name
-	for i := 2; exists(s.replaced); i++ {
-		s.replaced = name + "." + strconv.Itoa(i)
+	p = places{replaced: name, scratch: filepath.Dir(name)}
+	for i := 2; exists(p.replaced); i++ {
+		p.replaced = name + "." + strconv.Itoa(i)
 	}
-	return nil
+	return p, nil
 }
 
 // checkOwnDisk fails if the local disk cannot hold the replaced data, which would otherwise show only after writes have
-// stopped. copies is how many copies of the data exist at once while it is saved.
-func (s *restore) checkOwnDisk(ctx context.Context, copies int64) error {
+// stopped.
+func (s *restore) checkOwnDisk(ctx context.Context) error {
 	free, _, known := vfs.Space(vfs.OS{}, s.scratch)
 	if s.opts.noSave || !known {
 		return nil
+	}
+	copies := int64(1)
+	if s.scope.isSharded() {
+		copies = 2 // The shards' dumps stay on disk beside the file into which they are merged.
 	}
 	var needed int64
 	for _, u := range s.uploads {
@@ -68,18 +83,13 @@ func (s *restore) checkOwnDisk(ctx context.Context, copies int64) error {
 // saveReplaced stops writes and then saves a dump of each primary, so that every acknowledged write is in that dump or
 // comes after the restore.
 func (s *restore) saveReplaced(ctx context.Context) error {
-	return s.saveBy(ctx, s.onAll((*upload).copyPrimary))
-}
-
-// saveBy is like saveReplaced, but fetches the dumps with copyAll.
-func (s *restore) saveBy(ctx context.Context, copyAll func(context.Context) error) error {
 	if err := s.holdWrites(ctx); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	done := make(chan error, 1)
-	go func() { done <- copyAll(ctx) }() // The goroutine ends with ctx, and saveBy waits for it.
+	go func() { done <- s.copyPrimaries(ctx) }() // The goroutine ends with ctx, and the loop waits for it.
 	noCopy := errors.New("no copy of the present data arrives from " + remote.Addresses(s.primaries()))
 	for {
 		select {
@@ -93,4 +103,56 @@ func (s *restore) saveBy(ctx context.Context, copyAll func(context.Context) erro
 			}
 		}
 	}
+}
+
+// copyPrimaries saves the present data in the form of a backup, so that it can be restored in turn.
+func (s *restore) copyPrimaries(ctx context.Context) error {
+	switch {
+	case s.dir.onBus():
+		return s.copyToFolder(ctx)
+	case !s.scope.isSharded():
+		return s.uploads[0].copyPrimary(ctx, s.replaced)
+	}
+	return s.files.save(ctx, s.replaced, func(to io.Writer) error {
+		return s.files.fetchMerged(ctx, s.primaries(), s.scratch, to, func(i int, part *fetched) error {
+			if part.err != nil {
+				return part.err
+			}
+			return s.uploads[i].checkCopy(part.dump)
+		})
+	}, nil)
+}
+
+func (s *restore) copyToFolder(ctx context.Context) error {
+	var layout []savedNode
+	for _, u := range s.uploads {
+		n := savedNode{Name: u.shard.nodeID, Host: u.fleet.primary.Target.Host, Port: u.fleet.primary.Target.Port}
+		for _, r := range u.slots.Ranges() {
+			n.Slots = append(n.Slots, [2]int{r.First, r.Last})
+		}
+		layout = append(layout, n)
+	}
+	if err := writeLayout(s.replaced, layout); err != nil {
+		return err
+	}
+	for i, u := range s.uploads {
+		if err := u.copyPrimary(ctx, layout[i].file(s.replaced, "valkey")); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (u *upload) copyPrimary(ctx context.Context, name string) error {
+	return u.files.save(ctx, name, func(to io.Writer) error { return u.files.fetch(ctx, u.fleet.primary, to) },
+		u.checkCopy)
+}
+
+// checkCopy fails if d may lack a write that the primary has acknowledged.
+func (u *upload) checkCopy(d *dump) error {
+	// Without replicas, the SYNC itself may have begun a new replication history.
+	if err := d.reaches(u.heldAt); err != nil && len(u.fleet.replicas) > 0 {
+		return fmt.Errorf("%s: %w", u.fleet.name, err)
+	}
+	return nil
 }

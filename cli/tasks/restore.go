@@ -3,9 +3,7 @@ package tasks
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"time"
@@ -28,24 +26,16 @@ const (
 	electionMax = 10 * time.Second
 )
 
-var restorePolicy = policy{majoritySuffices: true, needsNoFailover: true}
-
 // restore is the state of the restore task. Each step completes on all primaries before the next begins, so that a
 // cluster's data changes only once every shard has its file.
 type restore struct {
 	*runner
+	restoreTarget
+	places
 	// uploads has one entry for each primary.
 	uploads []*upload
-	// replaced is the file, or for a cluster the folder, to which the current data is saved. It is "" with --no-save.
-	replaced string
-	// scratch is the folder for the uncompressed copy of a compressed file or a pipe.
-	scratch string
 	// hold is nil except while the task makes the primaries refuse writes.
 	hold *hold
-
-	// loadsInOneStep loads all shards in a single step. Every step checks the health of all shards, so a step per shard
-	// would take quadratic time.
-	loadsInOneStep bool
 
 	// pauses names the primaries whose failovers the task pauses. It omits those whose sentinels have no majority.
 	pauses []string
@@ -57,153 +47,9 @@ type restore struct {
 	committed bool
 }
 
-func planRestore(ctx context.Context, r *runner, args []string) (*plan, error) {
-	if r.dir.seed != "" {
-		return planClusterRestore(ctx, r, args)
-	}
-	if r.dir.group == nil {
-		return planKeyRestore(ctx, r, args[0], (*keyRestore).findAlone)
-	}
-	if r.opts.restoresKeys() {
-		return planKeyRestore(ctx, r, args[0], (*keyRestore).findWatched)
-	}
-	s, name := &restore{runner: r}, args[0]
-	if err := checkAnswerable(r, name); err != nil {
-		return nil, err
-	}
-	if exists(filepath.Join(name, layoutFile)) {
-		return s.planFolder(ctx, name)
-	}
-	if err := s.nameReplaced(name, ".rdb"); err != nil {
-		return nil, err
-	}
-	in, err := r.files.openWhole(ctx, name, s.scratch)
-	if err != nil {
-		return nil, err
-	}
-	within, err := s.lockData(ctx)
-	if err != nil {
-		return nil, err
-	}
-	if within.cluster == nil {
-		return s.planFleet(ctx, within.names[0], in)
-	}
-	b, err := r.files.backupOf(ctx, in, s.scratch)
-	if err != nil {
-		return nil, err
-	}
-	return s.planShards(ctx, within, b, in.name)
-}
-
-// planFolder restores a strict cluster from a folder of --cluster backup.
-func (s *restore) planFolder(ctx context.Context, folder string) (*plan, error) {
-	if err := s.nameReplaced(filepath.Join(folder, layoutFile), ".rdb"); err != nil {
-		return nil, err
-	}
-	within, err := s.lockData(ctx)
-	if err != nil {
-		return nil, err
-	}
-	if within.cluster == nil {
-		return nil, fmt.Errorf("%s is a folder with the backup of a cluster, but %s is no cluster", folder, within)
-	}
-	b, err := s.files.openClusterBackup(ctx, folder, s.scratch)
-	if err != nil {
-		return nil, err
-	}
-	return s.planShards(ctx, within, b, folder)
-}
-
-func (s *restore) planFleet(ctx context.Context, name string, in *input) (_ *plan, err error) {
-	u := &upload{runner: s.runner, input: in, replaced: s.replaced}
-	s.uploads = []*upload{u}
-	if u.fleet, err = s.findFleet(ctx, name); err != nil {
-		return nil, err
-	}
-	if u.fleet.primary.Info["shard_id"] != "" {
-		return nil, errLateShard(name)
-	}
-	if err := cmp.Or(u.prepare(), s.preparePause(u.fleet)); err != nil {
-		return nil, err
-	}
-	if err := s.checkOwnDisk(ctx, 1); err != nil {
-		return nil, err
-	}
-	p := s.plan(name, s.saveReplaced)
-	s.guard(name, func() error { return u.fleet.checkWrites(probeKey) })
-	p.title = fmt.Sprintf("Restore %s from %s (%s, taken at %s)", name, in.name, in, in.taken())
-	p.healthy = func() error { return s.keepsPrimary(u) }
-	s.doubtMajority(p)
-	return p, nil
-}
-
-func (s *restore) doubtMajority(p *plan) {
-	if len(s.pauses) < len(s.uploads) {
-		p.doubt(noMajority + ", so failovers are not paused, and a newer primary would undo the restore")
-	}
-}
-
-// plan builds the steps that the restores of a fleet and of a cluster have in common. save is the step that saves the
-// replaced data.
-func (s *restore) plan(subject string, save func(context.Context) error) *plan {
-	p := &plan{abort: s.abort, result: s.result}
-	s.wait.heartbeat = s.tend
-	if s.shell.Narrowed {
-		p.note("-n and --pattern have no effect, and ALL data is replaced: --database and --keys restore a part")
-	}
-	keys, way := int64(0), ""
-	for _, u := range s.uploads {
-		primary := u.fleet.primary
-		keys += keysOf(primary)
-		text := "load the file on the primary %s, beside its data"
-		if u.staged {
-			way, text = ", in place", "have the primary %s check the file on its disk"
-			p.note("the data is replaced in place: %s %s", primary, inPlaceCost)
-		}
-		if !s.loadsInOneStep {
-			p.add(u.load, text, primary.Target.Address())
-		}
-		if note := noteSetAside(u.fleet.servers()); note != "" {
-			p.note("%s", note)
-		}
-		if limit := primary.Info.Int("maxmemory"); limit > 0 && u.input.memory() > limit+limit/2 {
-			p.note("%s may refuse the file, which takes about %s: raise maxmemory", primary, report.Size(u.input.memory()))
-		}
-	}
-	if s.loadsInOneStep {
-		p.add(s.onAll((*upload).load), "bring each shard's keys to its primary, beside its data")
-	}
-	release := "allow writes"
-	if len(s.pauses) > 0 {
-		p.add(s.pause, "pause failovers")
-		release += ", and resume failovers"
-	}
-	p.question = fmt.Sprintf("Replace all data of %s (%s)%s?", subject, report.Count(keys, "key"), way)
-	if s.opts.noSave {
-		p.add(s.holdWrites, "refuse writes")
-		p.note("the present data (%s) is not saved, and no server sets it aside", report.Count(keys, "key"))
-		p.question = strings.TrimSuffix(p.question, "?") + ", without saving it?"
-	} else {
-		p.add(save, "refuse writes, and save the present data (%s) to %s", report.Count(keys, "key"), s.replaced)
-	}
-	p.add(s.commit, "switch to the file's data%s", way)
-	p.addRecovery(s.onAll((*upload).awaitCopies), "wait until the replicas and the primary's files have it")
-	p.addRecovery(s.release, release)
-	p.add(s.onAll((*upload).saveOnReplicas), "have the replicas write their files")
-	s.dir.noteAbsent(p, "it takes a full sync when it returns")
-	return p
-}
-
 // onAll returns a step that calls do for each upload in turn.
 func (s *restore) onAll(do func(*upload, context.Context) error) func(context.Context) error {
-	return func(ctx context.Context) error {
-		for _, u := range s.uploads {
-			if err := do(u, ctx); err != nil {
-				return err
-			}
-		}
-		return nil
-	}
+	return func(ctx context.Context) error { return every(s.uploads, func(u *upload) error { return do(u, ctx) }) }
 }
 
 // guard keeps checking that clients can write, except while the task itself makes the primaries refuse writes. An OOM
@@ -213,10 +59,8 @@ func (s *restore) guard(subject string, check func() error) {
 		if s.hold != nil {
 			return nil
 		}
-		for _, u := range s.uploads {
-			if err := u.checkStranded(); err != nil {
-				return err
-			}
+		if err := every(s.uploads, (*upload).checkStranded); err != nil {
+			return err
 		}
 		err := check()
 		if s.committed && client.Code("OOM").In(remote.Refusal(err)) {
@@ -226,62 +70,22 @@ func (s *restore) guard(subject string, check func() error) {
 	})
 }
 
-// lockData determines which primaries the task restores, and takes the task lease on them, which keeps other tasks out.
-func (s *restore) lockData(ctx context.Context) (scope, error) {
-	within, err := wholeScope(ctx, s.runner)
-	if err != nil {
-		return within, err
-	}
-	_ = s.wait.within(ctx, electionMax, func() error { // If no majority appears, the plan warns of that.
-		if v, err := s.dir.latestView(within.names[0]); err != nil || v.confirmed {
-			return err
-		}
-		return errors.New(noMajority)
-	})
-	return lockScope(ctx, s.runner, settleMax, within)
-}
-
-func (s *restore) findFleet(ctx context.Context, name string) (*fleet, error) {
-	if err := s.dir.leaveOutSilent(name); err != nil {
-		return nil, err
-	}
-	f, err := s.dir.locate(name)
-	if err != nil {
-		return nil, err
-	}
-	leaveOutUnlinked(ctx, s.runner, f)
-	return settled(ctx, s.runner, name, restorePolicy)
-}
-
-func (s *restore) preparePause(f *fleet) error {
-	if f.record["paused-by"] != "" && f.record["pause-reason"] != pauseReason {
-		return f.errPaused()
-	}
-	if f.confirmed {
-		s.pauses = append(s.pauses, f.name)
-	}
-	return s.dir.anySentinel(func(n *remote.Node) error {
-		known, err := n.Knows("sentinel|pause")
-		if err == nil && !known {
-			return fmt.Errorf("%s has no SENTINEL PAUSE, like Valkey's sentinel: upgrade it, or restore by hand", n)
-		}
+// checkShard is the restore's health check. It fails, with no retry, if the slots change, or if the primary does while
+// the upload is open.
+func (s *restore) checkShard(u *upload) error {
+	// Keep the uploads alive, since checking many shards could exceed their idle timeout.
+	if err := cmp.Or(s.tend(), s.top.check(u.shard)); err != nil {
 		return err
-	})
-}
-
-// keepsPrimary is the restore's health check for a fleet under sentinels. It fails, with no retry, if the primary
-// changes while an upload is open, but accepts a change before or after.
-func (s *restore) keepsPrimary(u *upload) error {
-	f, err := unchanged(s.dir, u.fleet, restorePolicy)
-	switch {
-	case err != nil:
+	}
+	switch err := u.shard.checkNoneJoined(u.fleet); {
+	case err != nil && !s.dir.onBus(): // On the bus, replicas migrate between shards by themselves.
 		return err
 	case u.owner == nil:
-		u.fleet = f
-	case f.primary != u.fleet.primary:
-		return retry.Finalf("%s has become the primary", f.primary)
+		u.fleet = u.shard.fleet
+	case u.shard.primary != u.fleet.primary:
+		return retry.Finalf("%s has become the primary", u.shard.primary)
 	}
-	return nil
+	return u.shard.checkUnmoved(&u.slots)
 }
 
 // tend is the restore's heartbeat. It keeps the uploads and the failover pause alive, and checks for progress.
@@ -290,10 +94,8 @@ func (s *restore) tend() error {
 		return nil
 	}
 	s.tendedAt = time.Now()
-	for _, u := range s.uploads {
-		if err := u.refresh(); err != nil {
-			return err
-		}
+	if err := every(s.uploads, (*upload).refresh); err != nil {
+		return err
 	}
 	if err := s.checkProgress(); err != nil {
 		return err
@@ -334,10 +136,8 @@ func (s *restore) orderForPauses(subcommand string, args ...string) (first error
 // commit switches every primary to the uploaded data. It first rechecks the disks, as this is the last moment at which
 // giving up changes nothing.
 func (s *restore) commit(ctx context.Context) error {
-	for _, u := range s.uploads {
-		if err := u.checkDisks(); err != nil {
-			return err
-		}
+	if err := every(s.uploads, (*upload).checkDisks); err != nil {
+		return err
 	}
 	for _, u := range s.uploads {
 		_, err := u.send("COMMIT")

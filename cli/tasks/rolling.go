@@ -1,18 +1,19 @@
 package tasks
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"os/exec"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"time"
 
-	"valkey/cli/options"
 	"valkey/cli/remote"
 	"valkey/cli/report"
+	"valkey/cli/retry"
 	"valkey/cli/sentinels"
 )
 
@@ -26,321 +27,123 @@ const (
 // rolling is the state of the rolling task, which runs a command on one machine after the other.
 type rolling struct {
 	*runner
-	// fleets holds every fleet with a server on one of the machines, as last seen.
-	fleets []*fleet
+	plan *plan
+	// top has every shard with a server on one of the machines.
+	top topology
+	// perNode is set if each node of a cluster counts as a machine.
+	perNode bool
 	// left lists the machines that are not done yet.
 	left machines
 	// done lists the hosts that are finished or skipped. If the task fails, it suggests rerunning with --skip for them.
 	done []string
-
-	// unseen names the primaries whose servers refuse the task's login, and so are known only through the sentinels.
-	unseen       []string
-	commandEnded time.Time
-
-	// handBacks undo the planned failovers made since the operator's command last ran, if the task aborts. Each does
-	// nothing if the new primary accepts writes.
-	handBacks []func() error
+	// handedOver lists the failovers since the operator's command last ran, which can still be undone.
+	handedOver []formerPrimary
 }
 
-var errNoCommand = errors.New("--exec needs a command with {host} in it, such as " +
-	"'ssh {host} systemctl restart valkey-server'")
-
-func planRolling(ctx context.Context, r *runner, _ []string) (*plan, error) {
-	if r.dir.seed != "" {
-		return planClusterRolling(ctx, r)
-	}
-	if !strings.Contains(r.opts.command, hostMark) {
-		return nil, errNoCommand
-	}
-	t := &rolling{runner: r}
-	all, err := t.findMachines(ctx)
-	if err != nil {
-		return nil, err
-	}
-	if all, err = t.withoutSkipped(all); err != nil {
-		return nil, err
-	}
-	if err := r.wait.settle(ctx, t.healthy); err != nil {
-		return nil, err
-	}
-	if err := remote.Each(r.dir.sentinels, checkCoordinated); err != nil {
-		return nil, err
-	}
-	slices.SortStableFunc(all, func(a, b *machine) int { return len(t.ledFrom(a)) - len(t.ledFrom(b)) })
-	t.left = slices.Clone(all)
-	p := &plan{
-		title:   fmt.Sprintf("Run %q for %s, one at a time", r.opts.command, report.Count(len(all), "machine")),
-		healthy: t.healthy, abort: t.abort,
-		result: func() string { return "All machines are done, and the fleet is healthy." },
-	}
-	t.noteUnseen(p)
-	var servers []*remote.Node
-	for _, f := range t.fleets {
-		servers = append(servers, f.servers()...)
-	}
-	noteUpgrade(p, servers)
-	for _, m := range all {
-		if err := t.checkMachine(p, m); err != nil {
-			return nil, err
-		}
-		for _, f := range t.ledFrom(m) {
-			noteWarnings(p, f)
-			p.add(func(ctx context.Context) error { return t.handOver(ctx, f.name, m) },
-				"hand %s over from %s, by a coordinated failover", f.name, f.primary.Target.Address())
-		}
-		p.add(func(ctx context.Context) error { return t.visit(ctx, m) },
-			"run the command for %s, and wait until the fleet is healthy", m)
-	}
-	t.addHomecoming(p)
-	if len(t.seen()) > 0 {
-		t.wait.guardWrites("the fleet", func() error { return checkWritesOf(t.seen()) })
-	}
-	return p, t.checkDisks(ctx, p, t.seen())
+type formerPrimary struct {
+	shard  *shard
+	server *remote.Node
 }
 
-// findMachines returns the machines of the chosen primaries. It puts those fleets into t.fleets, and also any other
-// fleet with a server on one of the machines.
-func (t *rolling) findMachines(ctx context.Context) (all machines, err error) {
-	chosen, err := chosenWithShards(ctx, t.runner)
-	if err != nil {
-		return nil, err
-	}
-	watched, err := t.dir.watched()
-	if err != nil {
-		return nil, err
-	}
-	// Lock every primary, since all depend on the sentinels' machines.
-	if err := t.lock(ctx, settleMax, watched...); err != nil {
-		return nil, err
-	}
-	if err := t.findUnseen(watched, chosen); err != nil {
-		return nil, err
-	}
-	for _, name := range chosen {
-		f, err := settledBy(ctx, t.runner, name, t.look)
-		if err != nil {
-			return nil, err
-		}
-		if err := all.add(ctx, f, t.dir.sentinels); err != nil {
-			return nil, err
-		}
-		t.fleets = append(t.fleets, f)
-	}
-	for _, name := range slices.DeleteFunc(watched, func(name string) bool { return slices.Contains(chosen, name) }) {
-		f, err := t.dir.locate(name)
-		if err != nil {
-			return nil, err
-		}
-		wider := slices.Clone(all)
-		if err := wider.add(ctx, f, t.dir.sentinels); err != nil {
-			return nil, err
-		}
-		if slices.ContainsFunc(f.servers(), all.hold) {
-			t.fleets = append(t.fleets, f)
-		}
-	}
-	return all, nil
+// ledFrom returns the shards whose primary runs on m.
+func (t *rolling) ledFrom(m *machine) []*shard {
+	return those(t.top.shards(), func(s *shard) bool { return !s.idle && m.holds(s.primary) })
 }
 
-func (t *rolling) withoutSkipped(all machines) (machines, error) {
-	left := slices.Clone(all)
-	for host := range strings.FieldsFuncSeq(t.opts.skip, func(c rune) bool { return c == ',' || c == ' ' }) {
-		is := func(m *machine) bool { return slices.Contains(m.aliases, host) }
-		if !slices.ContainsFunc(all, is) {
-			return nil, fmt.Errorf("--skip names %s, which is no machine of the fleet", host)
+// dependents names the shards that have a server or a sentinel on m.
+func (t *rolling) dependents(m *machine) (names []string) {
+	for _, s := range t.top.shards() {
+		if len(m.sentinels) > 0 || slices.ContainsFunc(s.servers(), m.holds) {
+			names = append(names, s.name)
 		}
-		left, t.done = slices.DeleteFunc(left, is), append(t.done, host)
 	}
-	return left, nil
+	return names
 }
 
-// ledFrom returns the fleets (each a primary with its replicas) whose primary runs on machine m.
-func (t *rolling) ledFrom(m *machine) []*fleet {
-	return slices.DeleteFunc(slices.Clone(t.fleets), func(f *fleet) bool { return !m.holds(f.primary) })
+// successor returns the best replica that is on none of the machines in outside, or nil.
+func (t *rolling) successor(s *shard, outside machines) *remote.Node {
+	return cmp.Or(those(t.top.successors(s), func(n *remote.Node) bool { return !outside.hold(n) })...)
 }
 
-// checkMachine fails if a fleet could not keep accepting writes while m is down.
-func (t *rolling) checkMachine(p *plan, m *machine) error {
-	for _, f := range t.fleets {
-		here := len(slices.DeleteFunc(f.servers(), func(n *remote.Node) bool { return !m.holds(n) }))
-		if m.holds(f.primary) && successor(f, machines{m}) == nil {
-			return fmt.Errorf("no replica on another machine than %s could take over %s", m.host, f.name)
-		}
-		if slices.Contains(t.unseen, f.name) {
-			continue
-		}
-		if m.holds(f.primary) {
-			if err := checkReturn(f); err != nil {
-				return err
-			}
-		}
-		limits, err := f.primary.Record("CONFIG", "GET", "min-*")
-		if err != nil {
-			return err
-		}
-		needed := max(limits.Int("min-sync-replicas"), limits.Int("min-slaves-to-write"))
-		if left := int64(len(f.replicas) - here); here > 0 && left < needed {
-			return fmt.Errorf("%s needs %s to take writes, and has %d without %s", f.name, report.Count(needed, "replica"), left,
-				m.host)
-		}
-	}
-	if n := len(t.fleets[0].peerRows) + 1; len(m.sentinels) > (n-1)/2 {
-		p.note("no failover is possible while %s is away, as it has %d of the %d sentinels", m.host, len(m.sentinels), n)
-	}
-	return nil
-}
-
-// noteWarnings adds the sentinels' warnings about f to the plan. If a failover would lose ACL users, the plan asks for
-// confirmation.
-func noteWarnings(p *plan, f *fleet) {
-	warnings := f.record["warnings"]
-	if warnings != "" {
-		p.note("%s: %s", f.name, warnings)
-	}
-	if strings.Contains(warnings, sentinels.OtherUsers) {
-		p.question = "Fail over, although users may then be unable to log in?"
-	}
-}
-
-// checkReturn fails if the primary lacks the primaryauth that its replicas need, as it may if it has never been a
-// replica. It could then not log in to its successor.
-func checkReturn(f *fleet) error {
-	own, _, err := f.primary.Directive("masterauth")
-	if err != nil || own != "" {
-		return err
-	}
-	return remote.Each(f.replicas, func(n *remote.Node) error {
-		password, _, err := n.Directive("masterauth")
-		if password != "" && n.LoggedIn {
-			return fmt.Errorf("%s has no primaryauth, and could not follow its successor: set it there", f.primary)
+// healthy checks the shards in focus, and any other that a sentinel's list of primaries shows as changed or in trouble.
+// So the task also stops for a server that fails well after its restart. On the cluster bus, every node knows of that.
+func (t *rolling) healthy() error {
+	records := map[string]sentinels.Row{}
+	if err := t.dir.anySentinel(func(n *remote.Node) error {
+		v, err := local(n, "MASTERS")
+		for _, record := range sentinels.Rows(v) {
+			records[record["name"]] = record
 		}
 		return err
+	}); err != nil {
+		return err
+	}
+	signs := []string{"ip", "port", "flags", "num-slaves", "paused-by", "failover-obstacle", "loss-obstacle", "warnings"}
+	return every(t.top.shards(), func(s *shard) error {
+		hasChanged := func(field string) bool { return records[s.name][field] != s.record[field] }
+		if t.plan.covers(s.name) || slices.ContainsFunc(signs, hasChanged) {
+			return t.top.check(s)
+		}
+		return nil
 	})
 }
 
-func checkCoordinated(s *remote.Node) error {
-	v, err := s.Repeatable("INFO", "server")
-	if err == nil && options.Atoi(sentinels.Info(v)["valkey_version"]) < 9 {
-		return fmt.Errorf("%s has no coordinated failover, and any other may lose writes: replace the sentinels first", s)
+// handOver fails s over to another machine, if its primary is still on m.
+func (t *rolling) handOver(ctx context.Context, s *shard, m *machine) error {
+	if err := t.checkSuccessor(s, m); err != nil || !m.holds(s.primary) {
+		return err
 	}
-	return err
-}
-
-// successor returns the promotable replica with the best priority that is on none of the machines in outside, or nil.
-func successor(f *fleet, outside machines) (best sentinels.Row) {
-	for i, row := range f.replicaRows {
-		better := best == nil || row.Int("slave-priority") < best.Int("slave-priority")
-		if sentinels.Promotable(row) && !outside.hold(f.replicas[i]) && better {
-			best = row
-		}
+	t.plan.focus = []string{s.name}
+	t.prepareUndo(s)
+	var to *remote.Node
+	if slices.ContainsFunc(s.replicas, t.left.hold) { // Prefer a finished machine, so that the primary moves only once.
+		to = cmp.Or(t.successor(s, t.left), t.successor(s, machines{m}))
 	}
-	return best
-}
-
-// healthy is the plan's health check. Beyond the usual checks, it requires that a failover is possible, and that as
-// many replicas and sentinels are back as before, since a restarted sentinel may have forgotten some.
-func (t *rolling) healthy() error {
-	for i, before := range t.fleets {
-		f, err := t.look(before.name)
-		switch {
-		case err != nil:
-			return err
-		case f.record["paused-by"] != "":
-			return f.errPaused()
-		case len(f.replicas) < len(before.replicas):
-			return fmt.Errorf("%d of the %d replicas of %s are back", len(f.replicas), len(before.replicas), f.name)
-		case len(f.peerRows) < len(before.peerRows):
-			return fmt.Errorf("%s knows %d of the %d other sentinels", f.asked, len(f.peerRows), len(before.peerRows))
-		}
-		if err := f.checkSpare(); err != nil {
-			return err
-		}
-		t.fleets[i] = f
-	}
-	return nil
-}
-
-// handOver fails the primary name over to another machine, if it is still on m.
-func (t *rolling) handOver(ctx context.Context, name string, m *machine) error {
-	current := func() *fleet {
-		return t.fleets[slices.IndexFunc(t.fleets, func(f *fleet) bool { return f.name == name })]
-	}
-	f := current()
-	if !m.holds(f.primary) {
-		return nil
-	}
-	t.prepareHandBack(f)
 	// Retry, since a sentinel refuses until it has seen a restarted replica resume replication.
-	if err := t.wait.settle(ctx, func() error {
-		if now, err := t.dir.locate(name); err != nil || now.primary != f.primary {
-			return err
-		}
-		return t.orderFailover(f, m)
-	}); err != nil {
+	if err := t.wait.settle(ctx, func() error { return t.top.handOver(s, to) }); err != nil {
 		return err
 	}
 	if err := t.wait.until(ctx, t.healthy); err != nil {
 		return err
 	}
-	if m.holds(current().primary) {
-		return fmt.Errorf("the failover was given up, and %s is still the primary: see SENTINEL HISTORY %s",
-			current().primary, name)
+	if m.holds(s.primary) {
+		return fmt.Errorf("the failover was given up, and %s is still the primary: see SENTINEL HISTORY %s", s.primary,
+			s.name)
 	}
-	t.ui.Say("      the primary is %s", current().primary.Target.Address())
+	t.ui.Say("      the primary is %s", s.primary.Target.Address())
 	return nil
 }
 
-// orderFailover requests a coordinated failover of f. It prefers a sentinel that is a member of a group, because
-// members do not vote in the elections of Valkey's sentinels, and only members accept a target.
-func (t *rolling) orderFailover(f *fleet, from *machine) error {
-	args := []string{"SENTINEL", "FAILOVER", f.name, "COORDINATED"}
-	order := func(s *remote.Node) error {
-		_, err := s.Do(args...)
-		if strings.HasPrefix(remote.Refusal(err), "INPROG") {
-			return nil
-		}
-		return err
-	}
-	for _, s := range t.dir.sentinels {
-		status, _ := s.Record("SENTINEL", "QUORUM", "STATUS") // Valkey's sentinels refuse this.
-		if _, err := local(s, "MASTER", f.name); err != nil || status["in-contact"] != "yes" {
-			continue
-		}
-		to := successor(f, t.left) // Prefer a finished machine, so that the primary moves only once.
-		if to == nil {
-			to = successor(f, machines{from})
-		}
-		takesTarget, _ := s.Knows("sentinel|pause") // FAILOVER TO and PAUSE came in the same release.
-		if takesTarget && to != nil && slices.ContainsFunc(f.replicas, t.left.hold) {
-			args = append(args, "TO", to["ip"], to["port"])
-		}
-		return order(s)
-	}
-	return t.dir.anySentinel(order)
-}
-
-func (t *rolling) visit(ctx context.Context, m *machine) error {
-	for _, f := range t.ledFrom(m) { // A primary may have moved here since the plan was made.
-		t.ui.Say("      handing %s over first", f.name)
-		if err := t.handOver(ctx, f.name, m); err != nil {
+// vacate makes sure that m can stop. Primaries and replicas may have moved there since the plan was made.
+func (t *rolling) vacate(ctx context.Context, m *machine) error {
+	for _, s := range t.ledFrom(m) {
+		t.ui.Say("      handing %s over first", s.name)
+		if err := t.handOver(ctx, s, m); err != nil {
 			return err
 		}
 	}
-	if err := t.restart(ctx, m, t.opts.command, m.host); err != nil {
+	if dependents := t.dependents(m); !slices.Equal(t.plan.focus, dependents) {
+		t.plan.focus = dependents
+		if err := t.wait.settle(ctx, t.healthy); err != nil {
+			return err
+		}
+	}
+	if led := t.ledFrom(m); len(led) > 0 {
+		return fmt.Errorf("%s has become a primary meanwhile", led[0].primary)
+	}
+	if err := t.checkWithout(m); err != nil {
 		return err
 	}
-	return t.wait.until(ctx, t.healthy)
+	return t.wait.forWrites(ctx) // A hand-over can be undone only until the former primary is stopped.
 }
 
-// restart runs the command for a machine, and gives its servers a moment to go down.
-func (t *rolling) restart(ctx context.Context, m *machine, command, host string) error {
-	// Check first that writes succeed: a hand-over can be undone only until the former primary is stopped.
-	if err := t.wait.forWrites(ctx); err != nil {
+func (t *rolling) visit(ctx context.Context, m *machine) error {
+	if err := t.vacate(ctx, m); err != nil {
 		return err
 	}
-	t.handBacks = nil
+	t.handedOver = nil
 	before := runIDs(m)
-	if err := t.runCommand(ctx, command, host); err != nil {
+	if err := t.runCommand(ctx, m); err != nil {
 		return err
 	}
 	t.done = append(t.done, m.host)
@@ -351,8 +154,15 @@ func (t *rolling) restart(ctx context.Context, m *machine, command, host string)
 			break
 		}
 	}
-	t.commandEnded = time.Now()
-	return nil
+	for _, s := range t.top.shards() {
+		if t.plan.covers(s.name) {
+			s.restartedAt = time.Now()
+		}
+	}
+	if len(t.left) == 0 {
+		t.plan.focus = nil
+	}
+	return t.wait.until(ctx, t.healthy)
 }
 
 // runIDs returns the concatenated run ids of m's servers that answer. The result changes when one stops or restarts.
@@ -365,11 +175,16 @@ func runIDs(m *machine) (ids string) {
 	return ids
 }
 
-// runCommand runs the operator's command for host in a shell. Ctrl-C does not kill it, as that might leave a machine
+// runCommand runs the operator's command for m in a shell. Ctrl-C does not kill it, as that might leave a machine
 // down; only --timeout does.
-func (t *rolling) runCommand(interrupted context.Context, command, host string) error {
+func (t *rolling) runCommand(interrupted context.Context, m *machine) error {
 	if interrupted.Err() != nil {
 		return report.ErrInterrupted
+	}
+	command, host := t.opts.command, m.host
+	if t.perNode {
+		at := m.servers[0].Target
+		command, host = strings.ReplaceAll(command, portMark, strconv.Itoa(at.Port)), at.Host
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(interrupted), t.wait.timeout)
 	defer cancel()
@@ -388,11 +203,75 @@ func (t *rolling) runCommand(interrupted context.Context, command, host string) 
 	return nil
 }
 
-func (t *rolling) abort() string {
-	for _, handBack := range t.handBacks {
-		if err := handBack(); err != nil {
-			t.ui.Say("Note: the former primary has not taken over again: %v", err)
+// addHomecoming adds a last step, which returns each shard of a cluster to its former primary. The hand-overs would
+// otherwise leave all primaries, and so all writes, on the machines that were visited first.
+func (t *rolling) addHomecoming() {
+	var homes []formerPrimary
+	for _, s := range t.top.shards() {
+		if t.dir.onBus() && !s.idle || s.primary.Info.Int("shard_known_shards") > 1 {
+			homes = append(homes, formerPrimary{s, s.primary})
 		}
+	}
+	if len(homes) == 0 {
+		return
+	}
+	t.plan.add(func(ctx context.Context) error {
+		if err := every(homes, func(home formerPrimary) error { return t.bringHome(ctx, home) }); err != nil {
+			return err
+		}
+		t.plan.focus = nil
+		return t.wait.until(ctx, t.healthy)
+	}, "return each shard to its present primary, by a coordinated failover")
+}
+
+// bringHome only prints a note if the sentinels refuse the failover, since the shard still serves.
+func (t *rolling) bringHome(ctx context.Context, home formerPrimary) error {
+	s := home.shard
+	t.plan.focus = []string{s.name}
+	if err := t.wait.settle(ctx, t.healthy); err != nil || s.primary == home.server {
+		return err
+	}
+	t.prepareUndo(s)
+	switch err := t.handBack(ctx, home); {
+	case ctx.Err() != nil || retry.IsFinal(err):
+		return err
+	case err != nil:
+		t.ui.Say("Note: %s stays with %s: %v", s.name, s.primary.Target.Address(), err)
+		return nil
+	}
+	if err := t.wait.until(ctx, t.healthy); err != nil {
+		return fmt.Errorf("after the failover: %w", err)
+	}
+	t.ui.Say("      the primary of %s is %s", s.name, s.primary.Target.Address())
+	return t.wait.forWrites(ctx)
+}
+
+func (t *rolling) handBack(ctx context.Context, to formerPrimary) error {
+	return t.wait.within(ctx, briefTrouble, func() error { return t.top.handBack(to.shard, to.server) })
+}
+
+// undo reverses a hand-over if the new primary accepts no writes.
+func (t *rolling) undo(former formerPrimary) {
+	s := former.shard
+	if leads, _ := tryWrite(former.server, s.probeKey()); leads || s.checkWrites(s.probeKey()) == nil {
+		return
+	}
+	t.ui.Say("      handing back to %s", former.server.Target.Address())
+	if err := t.handBack(context.Background(), former); err != nil {
+		t.ui.Say("Note: the former primary has not taken over again: %v", err)
+	}
+}
+
+// prepareUndo records the present primary of s before a failover, if the task watches the writes of s.
+func (t *rolling) prepareUndo(s *shard) {
+	if t.wait.service != nil && !s.unseen {
+		t.handedOver = append(t.handedOver, formerPrimary{s, s.primary})
+	}
+}
+
+func (t *rolling) abort() string {
+	for _, former := range t.handedOver {
+		t.undo(former)
 	}
 	if len(t.done) == 0 {
 		return "No machine is done. Once the fleet is healthy, run the task again"

@@ -53,7 +53,11 @@ func planRotation(ctx context.Context, r *runner, _ []string) (*plan, error) {
 		t.plan.note("the sentinels' own password stays; VALKEYCLI_NEW_SENTINEL_AUTH changes it")
 	}
 	t.plan.add(t.reconnect, "log in everywhere again")
-	t.wait.guardWrites("the fleet", func() error { return checkWritesOf(t.fleets) })
+	t.wait.guardWrites("the fleet", func() error {
+		return every(t.fleets, func(f *fleet) error {
+			return f.checkWrites(probeKey)
+		})
+	})
 	return t.plan, nil
 }
 
@@ -106,12 +110,7 @@ func (t *rotation) findFleets(ctx context.Context) error {
 }
 
 func (t *rotation) healthy() error {
-	for _, f := range t.fleets {
-		if _, err := unchanged(t.dir, f, policy{changesLinks: true}); err != nil {
-			return err
-		}
-	}
-	return nil
+	return every(t.fleets, func(f *fleet) error { return checkUnchanged(t.dir, f, policy{changesLinks: true}) })
 }
 
 // planAccount adds the steps that change the password of a, for servers and sentinels alike. switches are the steps

@@ -80,6 +80,7 @@ func (r *runner) clearUp(p *plan) string {
 	watched := r.wait.service
 	r.wait.heartbeat = nil // Nothing may interrupt the cleanup.
 	r.wait.service = nil
+	p.focus = nil
 	state := p.abort()
 	if watched == nil {
 		return state
@@ -92,17 +93,23 @@ func (r *runner) clearUp(p *plan) string {
 
 func (r *runner) take(ctx context.Context, p *plan, i int) error {
 	s := p.steps[i]
+	if p.focus != nil && s.shards != nil {
+		p.focus = slices.Concat(p.focus, s.shards) // The previous step must have done no harm either.
+	} else {
+		p.focus = nil
+	}
 	if !s.recovers {
 		if err := r.wait.settle(ctx, func() error {
 			if err := p.healthy(); err != nil {
 				return err
 			}
-			return r.lease.check()
+			return r.lease.check(p.focus...)
 		}); err != nil {
 			return err
 		}
 	}
 	r.ui.Say("[%d/%d] %s", i+1, len(p.steps), s.text)
+	p.focus = s.shards
 	err := s.run(ctx)
 	if err == nil {
 		err = r.wait.forWrites(ctx)

@@ -20,11 +20,18 @@ type scope struct {
 	names []string
 	// cluster is nil for a fleet that is not a shard.
 	cluster *strictCluster
+	// alone is set if the task covers one shard, and leaves the rest of its cluster as it is.
+	alone bool
 }
+
+// isSharded reports whether the data is spread over the shards of a strict cluster.
+func (s scope) isSharded() bool { return s.cluster != nil && !s.alone }
 
 func (s scope) String() string {
 	const namesShown = 6
 	switch {
+	case s.alone:
+		return "the shard " + s.names[0]
 	case len(s.names) == 1:
 		return s.names[0]
 	case len(s.names) > namesShown:
@@ -176,18 +183,4 @@ func (c *strictCluster) checkOwners() error {
 		return fmt.Errorf("no shard that answers owns %s: %w", missing, err)
 	}
 	return fmt.Errorf("no shard owns %s, as during a move; status says more if that lasts", missing)
-}
-
-// checkShard fails if cluster clients would be delayed by failing this shard over now. It passes for a fleet that is
-// not a shard.
-func (f *fleet) checkShard() error {
-	switch p := f.primary; {
-	case p.Info["shard_id"] == "":
-		return nil
-	case p.Info.Int("shard_unmet_replicas") > 0:
-		return fmt.Errorf("%s does not reach all its replicas on the cluster bus", p)
-	case p.Info.Int("shard_unsettled_slots") > 0:
-		return fmt.Errorf("%s has slots that wait for another shard's answer", p)
-	}
-	return nil
 }

@@ -35,15 +35,22 @@ type service struct {
 	stoppedAt time.Time
 }
 
-// guardWrites makes the task verify, after each step and throughout its waits, that clients can write. If writes are
-// already failing, it only adds a caveat: the task did not cause that, and may be the cure.
+// guardWrites makes the task verify, after each step and throughout its waits, that clients can write.
 func (w *waiter) guardWrites(subject string, check func() error) {
-	if err := check(); err != nil {
-		w.ui.Caveat("%s takes no writes now, so the task does not watch them: %v", subject, err)
-		return
+	if w.canWatch(subject, check) {
+		w.service = &service{check: check, limit: w.maxStall}
+		w.ui.Checked("%s takes writes; the task gives up if they stall for %s", subject, w.maxStall)
 	}
-	w.service = &service{check: check, limit: w.maxStall}
-	w.ui.Checked("%s takes writes; the task gives up if they stall for %s", subject, w.maxStall)
+}
+
+// canWatch reports whether writes work now. If not, it only adds a caveat: the task did not cause that, and may be the
+// cure.
+func (w *waiter) canWatch(subject string, check func() error) bool {
+	err := check()
+	if err != nil {
+		w.ui.Caveat("%s takes no writes now, so the task does not watch them: %v", subject, err)
+	}
+	return err == nil
 }
 
 // look makes a test write, and returns why it fails. Once writes have been failing for s.limit, the error is final: it
@@ -86,15 +93,6 @@ func (w *waiter) forWrites(ctx context.Context) error {
 	return w.until(ctx, w.service.look)
 }
 
-func checkWritesOf(fleets []*fleet) error {
-	for _, f := range fleets {
-		if err := f.checkWrites(probeKey); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // checkWrites returns why no server of f accepts a write to key, or nil. It tries every server, since the primary may
 // have changed since f was read. It continues past a primary that lacks its replicas, which may be cut off and unaware
 // of its successor.
@@ -132,7 +130,7 @@ func tryWrite(n *remote.Node, key string) (leads bool, err error) {
 		return false, err
 	}
 	if newcomer.Info["shard_id"] != "" {
-		owned, _ := slot.ParseRanges(newcomer.Info["shard_slot_ranges"]) // A shard without slots is judged by its INFO.
+		owned := slotsOf(newcomer) // A shard without slots is judged by its INFO.
 		if owned.Empty() {
 			return true, inferWrites(newcomer)
 		}
@@ -169,21 +167,23 @@ func inferWrites(n *remote.Node) error {
 	return nil
 }
 
-// checkWrites fails if any shard with slots refuses writes.
-func (c *cluster) checkWrites() error {
-	for _, s := range c.shards {
-		if s.slots.Empty() {
-			continue
-		}
-		if err := s.checkWrites(s.probeKey()); err != nil {
-			return err
-		}
+// probeKey returns a key for the test write, in one of the shard's slots if it has any.
+func (s *shard) probeKey() string {
+	if s.slots.Empty() {
+		return probeKey
 	}
-	return nil
+	return probeKeyIn(&s.slots)
 }
 
-// probeKey returns a key for the test write in one of the shard's slots. The shard must have slots.
-func (s *shard) probeKey() string { return probeKeyIn(&s.slots) }
+// checkWrites tests that clients can write to those of shards that are in focus.
+func (p *plan) checkWrites(shards []*shard) error {
+	return every(shards, func(s *shard) error {
+		if s.idle || s.unseen || !p.covers(s.name) {
+			return nil
+		}
+		return s.checkWrites(s.probeKey())
+	})
+}
 
 // probeKeyIn returns a variant of probeKey that hashes to one of slots, which must not be empty.
 func probeKeyIn(slots *slot.Set) string { return keyIn(slots, probeKey) }

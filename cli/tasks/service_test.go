@@ -159,7 +159,7 @@ func TestHarmlessTasksNeedNoConsent(t *testing.T) {
 	}
 	full := &fleet{primary: fakeServer(t, info, map[string]string{"LOADRDB": ":0", "SET": "-OOM no room"})}
 	p := &plan{}
-	must(t, (&rolling{runner: quietRunner(t)}).checkDisks(t.Context(), p, []*fleet{full}))
+	must(t, (&rolling{runner: quietRunner(t), plan: p}).checkDisks(t.Context(), &shard{fleet: full}))
 	if len(p.notes) != 1 || p.question != "" {
 		t.Errorf("rolling on a full disk notes %q, and asks %q", p.notes, p.question)
 	}

@@ -2,8 +2,10 @@ package tasks
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"time"
@@ -128,4 +130,46 @@ func (s source) vouchesFor(d *dump) error {
 		return nil
 	}
 	return d.reaches(s.since)
+}
+
+// fetchFromAny fetches a dump from the chosen source. If that is a replica and sends no bytes at all, as when its disk
+// is full, it moves on to the next source.
+func (p *pick) fetchFromAny(ctx context.Context, to io.Writer) error {
+	for {
+		out := &tally{to: to}
+		err := p.files.fetch(ctx, p.source.Node, out)
+		if err == nil || out.used || ctx.Err() != nil || p.source.Info["role"] == "master" {
+			return err
+		}
+		p.dir.leaveOut(p.source.Node, "gives no dump")
+		if p.wait.settle(ctx, p.chooseSource) != nil {
+			return err
+		}
+		p.ui.Say("Note: the dump comes from %s, after this failure: %v", p.source.Target.Address(), err)
+	}
+}
+
+// tally is a writer that records whether anything was written.
+type tally struct {
+	to   io.Writer
+	used bool
+}
+
+func (t *tally) Write(b []byte) (int, error) {
+	t.used = true
+	return t.to.Write(b)
+}
+
+// complete checks the dump that was fetched for a shard. If the server sent nothing at all, it first retries with
+// fetchFromAny.
+func (p *pick) complete(ctx context.Context, part *fetched) error {
+	if info, err := part.file.Stat(); part.err != nil && err == nil && info.Size() == 0 {
+		if part.err = p.fetchFromAny(ctx, part.file); part.err == nil {
+			part.err = p.files.checkInput(ctx, part.input)
+		}
+	}
+	if part.err != nil {
+		return part.err
+	}
+	return p.source.vouchesFor(part.dump)
 }

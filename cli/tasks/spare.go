@@ -10,6 +10,20 @@ import (
 	"valkey/cli/sentinels"
 )
 
+// checkRecovered is checkSpare after a restart. It also requires as many replicas and sentinels as before, since a
+// restarted sentinel may have forgotten some.
+func (f *fleet) checkRecovered(before *fleet) error {
+	switch {
+	case f.record["paused-by"] != "":
+		return f.errPaused()
+	case len(f.replicas) < len(before.replicas):
+		return fmt.Errorf("%d of the %d replicas of %s are back", len(f.replicas), len(before.replicas), f.name)
+	case len(f.peerRows) < len(before.peerRows):
+		return fmt.Errorf("%s knows %d of the %d other sentinels", f.asked, len(f.peerRows), len(before.peerRows))
+	}
+	return f.checkSpare()
+}
+
 // checkSpare fails if a healthy fleet could not keep accepting writes after the loss of any one server. The sentinels
 // judge that, and their approval counts only after a fresh failover rehearsal.
 func (f *fleet) checkSpare() error {
@@ -81,6 +95,20 @@ func (f *fleet) lossObstacle() error {
 		return fmt.Errorf("%s could not fail over: %s", f.name, f.record["failover-obstacle"])
 	case why != "" && !client.MachineRisk.In(why):
 		return fmt.Errorf("%s could not lose a machine: %s", f.name, why)
+	}
+	return nil
+}
+
+// checkShard fails if cluster clients would be delayed by failing this shard over now. It passes for a fleet that is
+// not a shard.
+func (f *fleet) checkShard() error {
+	switch p := f.primary; {
+	case p.Info["shard_id"] == "":
+		return nil
+	case p.Info.Int("shard_unmet_replicas") > 0:
+		return fmt.Errorf("%s does not reach all its replicas on the cluster bus", p)
+	case p.Info.Int("shard_unsettled_slots") > 0:
+		return fmt.Errorf("%s has slots that wait for another shard's answer", p)
 	}
 	return nil
 }

@@ -10,11 +10,13 @@ import (
 	"strings"
 
 	"valkey/cli/client"
+	"valkey/cli/preflight"
 	"valkey/cli/remote"
 	"valkey/cli/report"
 	"valkey/cli/retry"
 	"valkey/cli/sentinels"
 	"valkey/frontend/resp"
+	"valkey/internal/slot"
 )
 
 // partBytes is the size of each LOADRDB APPEND. It is below the smallest proto-max-bulk-len, and below the threshold of
@@ -25,10 +27,11 @@ const partBytes = 512 << 10
 // the upload's connection closes, the primary discards the file and accepts writes again.
 type upload struct {
 	*runner
+	shard *shard
+	// fleet is the shard as it was when the upload began, and slots are those for which input was cut.
 	fleet *fleet
+	slots slot.Set
 	input *input
-	// replaced is the file to which the primary's current data is saved.
-	replaced string
 
 	// canStage is set if the primary supports LOADRDB STAGE.
 	canStage bool
@@ -69,7 +72,7 @@ func (u *upload) prepare() error {
 	case !u.canStage && (u.staged || primary.Info["cluster_enabled"] == "1"):
 		return fmt.Errorf("%s is of release 0.4.0, which restores neither in place nor in a cluster: upgrade it", primary)
 	}
-	if err := cmp.Or(remote.Each(u.fleet.servers(), u.checkDatabases), u.fleet.checkModules()); err != nil {
+	if err := cmp.Or(every(u.fleet.servers(), u.checkDatabases), checkModules(primary, u.fleet.replicas)); err != nil {
 		return err
 	}
 	return u.checkDisks()
@@ -84,23 +87,6 @@ func (u *upload) checkDatabases(n *remote.Node) error {
 		return fmt.Errorf("the file needs %d databases, and %s has %d", u.input.Databases, n, has)
 	}
 	return nil
-}
-
-// checkModules fails if a replica lacks one of the primary's modules.
-func (f *fleet) checkModules() error {
-	modules, err := moduleNames(f.primary)
-	if err != nil {
-		return err
-	}
-	return remote.Each(f.replicas, func(n *remote.Node) error {
-		own, err := moduleNames(n)
-		for name := range modules {
-			if err == nil && !own[name] {
-				return fmt.Errorf("%s lacks the primary's module %s", n, name)
-			}
-		}
-		return err
-	})
 }
 
 // databasesOf returns n's number of databases. It returns 0 if CONFIG is disabled, in which case the load itself
@@ -146,22 +132,9 @@ func (u *upload) checkDisks() error {
 	return fmt.Errorf("the new data does not fit on every disk:%s\nmake room, or stop a replica to leave it out", short)
 }
 
-func moduleNames(server *remote.Node) (map[string]bool, error) {
-	v, err := server.Repeatable("INFO", "modules")
-	names := map[string]bool{}
-	for name := range strings.FieldsSeq(sentinels.Modules(v)) {
-		names[name] = true
-	}
-	return names, err
-}
-
 func keysOf(server *remote.Node) (keys int64) {
-	for name, value := range server.Info {
-		if count, ok := strings.CutPrefix(value, "keys="); ok && strings.HasPrefix(name, "db") {
-			count, _, _ = strings.Cut(count, ",")
-			n, _ := strconv.ParseInt(count, 10, 64) // A malformed count is taken as 0.
-			keys += n
-		}
+	for _, n := range preflight.DatabasesWithKeys(server) {
+		keys += n
 	}
 	return keys
 }
@@ -270,27 +243,6 @@ func (u *upload) awaitCommit(ctx context.Context) error {
 		u.ui.Say("Note: %s", warning)
 	}
 	return err
-}
-
-func (u *upload) copyPrimary(ctx context.Context) error {
-	d, err := newDraft(u.replaced)
-	if err != nil {
-		return err
-	}
-	defer d.drop()
-	if err := u.files.fetch(ctx, u.fleet.primary, d); err != nil {
-		return err
-	}
-	copied, err := u.files.verify(ctx, d.Name(), d)
-	if err != nil {
-		return err
-	}
-	if len(u.fleet.replicas) > 0 { // Without replicas, the SYNC itself may have begun a new replication history.
-		if err := copied.reaches(u.heldAt); err != nil {
-			return err
-		}
-	}
-	return d.install()
 }
 
 func (u *upload) saveOnReplicas(ctx context.Context) error {

@@ -42,6 +42,15 @@ func (w *waiter) settle(ctx context.Context, obstacle func() error) error {
 	return w.within(ctx, min(settleMax, w.timeout), obstacle)
 }
 
+// forHealth is like settle, for the first health check of the fleet name.
+func (w *waiter) forHealth(ctx context.Context, name string, check func() error) error {
+	err := w.settle(ctx, check)
+	if err != nil && !retry.IsFinal(err) && ctx.Err() == nil {
+		return fmt.Errorf("%s is not healthy %w", name, err)
+	}
+	return err
+}
+
 // within is like until, but gives up after patience without an error that is marked as busy.
 func (w *waiter) within(ctx context.Context, patience time.Duration, obstacle func() error) error {
 	start := time.Now()

@@ -1,6 +1,7 @@
 package tasks
 
 import (
+	"context"
 	"io"
 	"os"
 	"time"
@@ -33,4 +34,24 @@ func (w *workspace) scratchFile(folder string) (*os.File, error) {
 	}
 	w.open = append(w.open, f)
 	return f, datafile.Remove(vfs.OS{}, f.Name(), datafile.Temporary)
+}
+
+// save puts the dump that write produces into the file name, once it is verified and vet, if not nil, accepts it.
+func (w *workspace) save(ctx context.Context, name string, write func(io.Writer) error, vet func(*dump) error) error {
+	d, err := newDraft(name)
+	if err != nil {
+		return err
+	}
+	defer d.drop()
+	if err := write(d); err != nil {
+		return err
+	}
+	written, err := w.verify(ctx, d.Name(), d)
+	if err == nil && vet != nil {
+		err = vet(written)
+	}
+	if err != nil {
+		return err
+	}
+	return d.install()
 }
