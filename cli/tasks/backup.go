@@ -123,8 +123,11 @@ func (b *backup) origin() string {
 
 // seriesName returns the prefix of dated file names. A cluster uses its id, which stays the same as shards come and go.
 func (b *backup) seriesName() string {
-	if c := b.scope.cluster; c != nil {
-		return "cluster-" + c.id
+	switch {
+	case b.scope.alone: // The bare name would continue, and prune, the series from before shard adopt.
+		return "cluster-" + b.scope.cluster.id + "-" + b.scope.names[0]
+	case b.scope.cluster != nil:
+		return "cluster-" + b.scope.cluster.id
 	}
 	return b.scope.names[0]
 }
@@ -265,7 +268,9 @@ func (b *backup) checkContents() error {
 	switch {
 	case b.scope.isSharded():
 		return nil
-	case b.dump.head[rdb.AuxSlotMap] != "":
+	case b.scope.alone && b.dump.head[rdb.AuxSlotMap] == "":
+		return fmt.Errorf("the dump has no slot map: %s has lost its data", b.picks[0].source.Node)
+	case !b.scope.alone && b.dump.head[rdb.AuxSlotMap] != "":
 		return errLateShard(b.scope.names[0])
 	}
 	return b.picks[0].source.vouchesFor(b.dump)

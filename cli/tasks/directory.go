@@ -17,6 +17,8 @@ type directory struct {
 	group *sentinels.Group
 	// seed is the address of the node from which a --cluster task finds the others, and otherwise "".
 	seed string
+	// shard is the name given with --shard, or "".
+	shard string
 	// sentinels are those on the command line. No other sentinel is contacted, so no other gets their password.
 	sentinels []*remote.Node
 	// servers holds a node for each server seen so far, by address.
@@ -30,8 +32,8 @@ type directory struct {
 	sparePassword string
 }
 
-func newDirectory(group *sentinels.Group) *directory {
-	d := &directory{group: group, servers: map[string]*remote.Node{}, absences: map[*remote.Node]string{}}
+func newDirectory(group *sentinels.Group, shard string) *directory {
+	d := &directory{group: group, shard: shard, servers: map[string]*remote.Node{}, absences: map[*remote.Node]string{}}
 	if group == nil {
 		return d
 	}
@@ -81,9 +83,9 @@ func (d *directory) watched() (names []string, err error) {
 	return names, err
 }
 
-// chosen returns the name given with --primary-name, or else the names of all primaries.
+// chosen returns the name given with --shard or --primary-name, or else the names of all primaries.
 func (d *directory) chosen() ([]string, error) {
-	name := d.group.Name()
+	name := cmp.Or(d.shard, d.group.Name())
 	if name == "" {
 		return d.watched()
 	}

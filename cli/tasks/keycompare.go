@@ -58,6 +58,9 @@ func (k *keyRestore) compare(ctx context.Context, name string) (err error) {
 	if err := k.eachSelected(ctx, c.take); err != nil {
 		return err
 	}
+	if c.found == 0 && k.scope.alone {
+		return fmt.Errorf("%s has none of %s in the slots of that shard", k.source.name, k.opts.selection)
+	}
 	if c.found == 0 {
 		return fmt.Errorf("%s has none of %s", k.source.name, k.opts.selection)
 	}
@@ -81,9 +84,12 @@ func (k *keyRestore) compare(ctx context.Context, name string) (err error) {
 
 // take queues a key of the source.
 func (c *comparison) take(it *rdb.Item) error {
-	c.found++
 	n := slot.Of(it.Key)
 	i := slices.IndexFunc(c.targets, func(t *keyTarget) bool { return t.slots.Has(n) })
+	if i < 0 && c.scope.alone {
+		return nil
+	}
+	c.found++
 	switch {
 	case i < 0:
 		return fmt.Errorf("no node serves the slot of %.200q", it.Key)
@@ -157,6 +163,9 @@ func (c *comparison) record(target int, changes []keyChange) (err error) {
 		}
 		if change.differs() {
 			c.planned.count(change)
+			if change.old.exists() {
+				c.targets[target].losesValues = true
+			}
 			if change.wanted.memory, err = c.memoryOf(change.key, change.wanted); err != nil {
 				return fmt.Errorf("the value of %.200q: %w", change.key, err)
 			}
@@ -220,4 +229,9 @@ func (c *comparison) buildInPieces(db *store.DB, key []byte, v keyValue) (e stor
 		}
 	}
 	return e, nil
+}
+
+// losesValues reports whether a planned change overwrites or deletes a key on the primary of slots.
+func (k *keyRestore) losesValues(slots *slot.Set) bool {
+	return slices.ContainsFunc(k.targets, func(t *keyTarget) bool { return t.losesValues && t.slots == *slots })
 }

@@ -92,6 +92,9 @@ func planKeyRestore(ctx context.Context, r *runner, name string) (_ *plan, err e
 	if err := k.compare(ctx, name); err != nil {
 		return nil, err
 	}
+	if err := k.checkIntent(r, func(s *shard) bool { return k.losesValues(&s.slots) }); err != nil {
+		return nil, err
+	}
 	k.former = savedKeys{runner: r, name: k.replaced, began: k.targets[0].beganMs() / 1000}
 	return k.planChanges(), nil
 }

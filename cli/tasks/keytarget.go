@@ -21,6 +21,8 @@ type keyTarget struct {
 	before sentinels.Row
 	// payloadMax is the length of the longest value that the primary accepts in a command.
 	payloadMax int64
+	// losesValues is set if a planned change overwrites or deletes a key.
+	losesValues bool
 }
 
 func (k *keyRestore) findTargets(ctx context.Context) (err error) {
@@ -44,6 +46,9 @@ func (k *keyRestore) findTargets(ctx context.Context) (err error) {
 		limits, _ := t.Record("CONFIG", "GET", "proto-max-bulk-len", "client-query-buffer-limit") // It may be switched off.
 		t.payloadMax = cmp.Or(min(limits.Int("proto-max-bulk-len"), limits.Int("client-query-buffer-limit")), math.MaxInt64)
 		k.targets = append(k.targets, t)
+	}
+	if len(k.targets) == 0 {
+		return fmt.Errorf("%s has no slots", k.top)
 	}
 	return nil
 }

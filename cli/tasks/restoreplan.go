@@ -74,18 +74,20 @@ func (s *restore) matchSlots(ctx context.Context, b *clusterBackup) error {
 			to.slots != *slot.Every()
 	}
 	switch from := cmp.Or(those(s.shards, isOwnDump)...); {
-	case s.dir.onBus() && isInBackupFolder(b.name):
+	case (s.dir.onBus() || !b.dumps[0].hasMap) && isInBackupFolder(b.name):
 		return fmt.Errorf("%s is one shard of a backup, and would empty the others: name its folder", b.name)
 	case from == nil:
 	case from.name == s.dir.group.Name():
 		s.shards = []*shard{from}
 		s.scope.names, s.scope.alone = []string{from.name}, true
-		s.ui.Caveat("the file is of this shard alone, and the other shards stay as they are")
 	case slices.ContainsFunc(s.shards, func(other *shard) bool { return other != from && other.hasKeys() }):
-		return fmt.Errorf("%s has only keys of the shard %s, and would empty the others: add --primary-name %s to "+
+		return fmt.Errorf("%s has only keys of the shard %s, and would empty the others: add --shard %s to "+
 			"restore that shard alone", b.name, from.name, from.name)
 	}
-	return s.checkCoverage(b)
+	if s.scope.alone {
+		return s.checkShardCoverage(b)
+	}
+	return cmp.Or(s.checkCoverage(b), s.checkIntent(s.runner, (*shard).hasKeys))
 }
 
 func (s *shard) hasKeys() bool { return keysOf(s.primary) > 0 }
@@ -106,9 +108,31 @@ func (s *restore) checkCoverage(b *clusterBackup) error {
 	}
 	gap := "the backup lacks the slots " + slot.RangesText(missing.Ranges())
 	if slices.ContainsFunc(s.shards, (*shard).hasKeys) {
-		return fmt.Errorf("%s, so only an empty cluster takes it", gap)
+		advice := ""
+		if s.scope.isSharded() {
+			advice = "; --shard NAME restores one shard alone"
+		}
+		return fmt.Errorf("%s, so only an empty cluster takes it%s", gap, advice)
 	}
 	s.ui.Caveat("%s", gap)
+	return nil
+}
+
+// checkShardCoverage is checkCoverage for one shard, whose slots may have changed since the backup.
+func (s *restore) checkShardCoverage(b *clusterBackup) error {
+	to := s.shards[0]
+	switch missing := to.slots.Without(&b.owned); {
+	case !b.owned.Meets(&to.slots) && b.owned != to.slots:
+		return fmt.Errorf("%s has none of the slots that %s owns now", b.name, to.name)
+	case missing.Empty():
+	case to.hasKeys():
+		return fmt.Errorf("%s lacks %s that %s owns now, which would be emptied: add --keys '*' --delete-extra to "+
+			"restore only the slots that it has", b.name, describeSlots(missing), to.name)
+	default:
+		s.ui.Caveat("the backup lacks %s that %s owns now", describeSlots(missing), to.name)
+	}
+	s.ui.Caveat("only the %s that %s owns now are restored, and the other shards stay as they are",
+		describeSlots(&to.slots), to.name)
 	return nil
 }
 

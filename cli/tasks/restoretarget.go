@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"valkey/cli/remote"
 	"valkey/internal/slot"
@@ -20,6 +21,8 @@ type restoreTarget struct {
 func findRestoreTarget(ctx context.Context, r *runner) (t restoreTarget, err error) {
 	rules := policy{majoritySuffices: true, needsNoFailover: true}
 	switch {
+	case r.dir.shard != "" && r.dir.group == nil:
+		err = errors.New("--shard needs --sentinel")
 	case r.dir.onBus():
 		t.top, err = findOnBus(ctx, r, rules)
 	case r.dir.group == nil:
@@ -33,6 +36,28 @@ func findRestoreTarget(ctx context.Context, r *runner) (t restoreTarget, err err
 		t.shards = those(t.top.shards(), (*shard).isActive)
 	}
 	return t, err
+}
+
+// checkIntent looks at a restore of a whole cluster whose command line has a shard's --primary-name. If the sentinels
+// watch nothing else, the name chooses nothing, and the operator may well mean that shard alone. checkIntent then fails
+// if another shard would lose data.
+func (t *restoreTarget) checkIntent(r *runner, losesData func(*shard) bool) error {
+	if !t.scope.isSharded() || len(t.shards) == 1 || r.dir.group.Name() == "" {
+		return nil
+	}
+	name := r.dir.group.Name()
+	watched, err := r.dir.watchedIfAny()
+	if err != nil {
+		return err
+	}
+	isHarmed := func(s *shard) bool { return s.name != name && losesData(s) }
+	if len(watched) == len(t.shards) && slices.ContainsFunc(t.shards, isHarmed) {
+		return fmt.Errorf("--primary-name %s stands for its whole cluster, so the other shards would lose data too: add "+
+			"--shard %[1]s to restore that shard alone, or drop --primary-name to restore all shards", name)
+	}
+	r.ui.Caveat("--primary-name %s only chooses the cluster, so this covers ALL %d shards: --shard %[1]s restores that "+
+		"shard alone", name, len(t.shards))
+	return nil
 }
 
 // lockData determines which primaries the task restores, and takes their leases.

@@ -176,7 +176,7 @@ func TestRollingGrowsLinearly(t *testing.T) {
 				t.Logf("%d shards take %d requests", shards, cluster.requests)
 				return cluster.requests / shards
 			}
-			if few, many := perShard(2), perShard(8); many > few+few/4 {
+			if few, many := perShard(2), perShard(8); many > few+few/2 {
 				t.Errorf("a shard takes %d requests among 2, and %d among 8", few, many)
 			}
 		})

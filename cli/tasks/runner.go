@@ -28,7 +28,7 @@ func newRunner(shell Shell, opts settings) *runner {
 	ui.In, ui.Errs = shell.In, shell.Errs
 	ui.Terminal, ui.Yes = shell.Terminal, opts.yes
 	return &runner{
-		shell: shell, opts: opts, ui: ui, dir: newDirectory(shell.Group),
+		shell: shell, opts: opts, ui: ui, dir: newDirectory(shell.Group, opts.shard),
 		wait:  &waiter{ui: ui, timeout: opts.timeout, maxStall: opts.maxStall},
 		files: &workspace{ui: ui, timeout: opts.timeout},
 	}

@@ -13,8 +13,9 @@ import (
 	"valkey/internal/slot"
 )
 
-// scope is what a task on data or settings works on: one fleet, or all shards of a strict cluster. Naming one shard
-// selects its whole cluster, so that a single shard is never mistaken for all the data.
+// scope is what a task on data or settings works on: one fleet, all shards of a strict cluster, or the shard that
+// --shard names. A shard's --primary-name selects its whole cluster, so that a single shard is never mistaken for all
+// the data.
 type scope struct {
 	// names holds the primaries' names, sorted.
 	names []string
@@ -56,6 +57,9 @@ func findScope(d *directory) (scope, error) {
 	if err != nil {
 		return scope{}, err
 	}
+	if d.shard != "" {
+		return findLoneShard(d)
+	}
 	if len(names) == 1 {
 		c, err := clusterOf(d, names[0])
 		if c == nil {
@@ -80,6 +84,28 @@ func findScope(d *directory) (scope, error) {
 		}
 	}
 	return scope{names: c.names(), cluster: c}, nil
+}
+
+// findLoneShard returns the scope of --shard. It contacts no server of another shard.
+func findLoneShard(d *directory) (scope, error) {
+	s, err := readShard(d, d.shard)
+	switch {
+	case err != nil:
+		return scope{}, err
+	case s == nil:
+		return scope{}, fmt.Errorf("%s has no slot map, and --shard needs a shard of a strict cluster", d.shard)
+	}
+	if name := d.group.Name(); name != "" && name != s.name {
+		other, err := d.locate(name)
+		if err != nil {
+			return scope{}, err
+		}
+		if other.record["shard-cluster"] != s.cluster {
+			return scope{}, fmt.Errorf("%s is not known as a shard of the same cluster as %s: drop --primary-name", name, s.name)
+		}
+	}
+	return scope{names: []string{s.name}, cluster: &strictCluster{id: s.cluster, shards: []*strictShard{s}}, alone: true},
+		nil
 }
 
 // clusterOf returns the strict cluster of which the primary name is a shard, or nil. A primary whose servers cannot be
@@ -117,7 +143,7 @@ func checkComplete(d *directory, c *strictCluster) error {
 // wholeScope is like findScope, but fails if a shard of the cluster is missing.
 func wholeScope(ctx context.Context, r *runner) (scope, error) {
 	s, err := findScope(r.dir)
-	if err != nil || s.cluster == nil || checkComplete(r.dir, s.cluster) == nil {
+	if err != nil || !s.isSharded() || checkComplete(r.dir, s.cluster) == nil {
 		return s, err
 	}
 	err = r.wait.within(ctx, briefTrouble, func() (err error) { // The cluster bus needs a moment after a failover.
