@@ -13,6 +13,7 @@ const (
 
 // Node says where a running server can be met on the cluster bus.
 type Node struct {
+	// ID is the node's. For a primary of 0.6.0, which does not tell that to sentinels, it is the ID of its shard.
 	ID string
 	// Client is the IP address with the client port.
 	Client  netip.AddrPort

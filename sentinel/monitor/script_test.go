@@ -13,6 +13,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"valkey/frontend/outlook"
+	"valkey/frontend/shardlist"
 	"valkey/sentinel/ledger"
 )
 
@@ -166,6 +167,11 @@ func (e *stage) sent(a Send) {
 	addr := e.at[a.Link]
 	if command := a.Commands[0]; outlook.IsOrder(command[len(command)-1]) {
 		e.probed(a, addr)
+		return
+	}
+	if words := a.Commands[0]; shardlist.IsOrder(words[len(words)-1]) { // `info unreached` sets the reply.
+		e.infos["members "+addr] = words[len(words)-1]
+		e.queue = append(e.queue, Reply{Link: a.Link, Seq: a.Seq, Text: e.infos["unreached "+addr]})
 		return
 	}
 	e.print("send %s %v", addr, a.Commands)

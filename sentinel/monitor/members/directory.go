@@ -30,8 +30,11 @@ func (d *Directory) Updated(fleets []*observe.Fleet) *Directory {
 		for _, recorded := range f.Agreed.Shard.Servers {
 			s := serverAt(f, recorded.Address)
 			if s != nil && isRunning(s) && nodeID(s) == recorded.NodeID && next.holders[recorded.NodeID] == nil {
-				next.add(s)
+				next.add(recorded.NodeID, s)
 			}
+		}
+		if s := f.Current(); isRunning(s) && nodeID(s) == "" && s.Profile.Shard.Owned > 0 {
+			next.add(f.Agreed.Shard.ID, s)
 		}
 	}
 	if d != nil && slices.Equal(d.nodes, next.nodes) && maps.Equal(d.holders, next.holders) {
@@ -40,14 +43,14 @@ func (d *Directory) Updated(fleets []*observe.Fleet) *Directory {
 	return next
 }
 
-func (d *Directory) add(s *observe.Server) {
+func (d *Directory) add(id string, s *observe.Server) {
 	account := &s.Profile.Shard
-	d.holders[account.NodeID] = s
+	d.holders[id] = s
 	// The bus takes no host names.
 	for _, host := range []string{account.AnnouncedIP, cmp.Or(s.Fleet.Hosts[s.Addr.Host], s.Addr.Host)} {
 		if ip, err := netip.ParseAddr(host); err == nil && ip.Zone() == "" {
 			client := netip.AddrPortFrom(ip, uint16(s.Addr.Port))
-			d.nodes = append(d.nodes, shardlist.Node{ID: account.NodeID, Client: client, BusPort: account.BusPort})
+			d.nodes = append(d.nodes, shardlist.Node{ID: id, Client: client, BusPort: account.BusPort})
 			return
 		}
 	}

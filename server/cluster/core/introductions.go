@@ -4,6 +4,7 @@ import (
 	"hash/fnv"
 
 	"valkey/frontend/shardlist"
+	"valkey/server/cluster/slotmap"
 	"valkey/server/cluster/wire"
 )
 
@@ -16,12 +17,20 @@ func (s *membership) introduce(nodes []shardlist.Node) {
 	for _, node := range nodes {
 		at := wire.Address{IP: node.Client.Addr().String(), Port: int(node.Client.Port()), BusPort: int(node.BusPort)}
 		_, banned := s.bans[node.ID]
-		m := s.n.known(node.ID)
+		m := s.n.directory.listedAs(node.ID)
 		hasMoved := m != nil && !m.reached() && (m.IP != at.IP || m.BusPort != at.BusPort)
 		if m == nil && !banned || hasMoved {
 			s.meet(at)
 		}
 	}
+}
+
+// listedAs returns the member that the ID of a [shardlist.Node] means, or nil.
+func (d *directory) listedAs(id string) *member {
+	if slotmap.IsShardID(id) {
+		return d.headOf(id)
+	}
+	return d.n.known(id)
 }
 
 // reached reports whether m is this node, or has connected to it and answered it.
@@ -48,7 +57,7 @@ func (d *directory) renewID() {
 
 // Linked reports whether the node id is this one, or has working links with it in both directions.
 func (r Report) Linked(id string) bool {
-	m := r.n.known(id)
+	m := r.n.directory.listedAs(id)
 	return m != nil && m.reached()
 }
 

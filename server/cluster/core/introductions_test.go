@@ -104,3 +104,13 @@ func TestIntroductionRespectsLinksAndBans(t *testing.T) {
 		w.fail("the digest does not show the loss of a node")
 	}
 }
+
+func TestIntroductionByShard(t *testing.T) {
+	w := newStrictWorld(t, 1, 2)
+	w.restart(w.shards[1], func(m *machine) { m.write(nil) })
+	m, older := w.shards[1][0], w.shards[0][0]
+	shard := older.shard.Map.Shard
+	at := netip.AddrPortFrom(netip.MustParseAddr(older.ip), clientPort)
+	m.order(topology.Order{Verb: topology.Introduce, Nodes: []shardlist.Node{{ID: shard, Client: at, BusPort: busPort}}})
+	w.await("the shard is reached", 2000, func() bool { return m.node.Report().Linked(shard) })
+}
