@@ -1,6 +1,7 @@
 package tasks
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -8,18 +9,21 @@ import (
 )
 
 // findMapped sets t.mapped from the listed servers, and fails if they belong to different shards.
-func (t *addition) findMapped() error {
-	return remote.Each(t.listed, func(n *remote.Node) error {
+func (t *addition) findMapped() (failure error) {
+	for _, n := range t.listed {
 		switch err := n.Refresh(); {
 		case err != nil || n.Info["shard_id"] == "":
-			return err
+			failure = cmp.Or(failure, err)
 		case t.mapped != nil && n.Info["shard_id"] != t.mapped.Info["shard_id"]:
 			return fmt.Errorf("%s and %s belong to different shards", t.mapped, n)
 		case t.mapped == nil || isBetterPrimary(n, t.mapped):
 			t.mapped = n
 		}
-		return nil
-	})
+	}
+	if failure != nil && t.mapped != nil {
+		return fmt.Errorf("%w; list only the servers that are running", failure)
+	}
+	return failure
 }
 
 // isBetterPrimary compares two servers of a shard. A former primary may not have noticed its successor.
@@ -63,6 +67,9 @@ func (t *addition) checkForgotten(p *plan) error {
 		return fmt.Errorf("%s is or was part of a cluster, and has neither slots nor keys. If it has been removed, stop "+
 			"it and empty its data folder. If the sentinels have lost the whole cluster, add a shard with slots first",
 			t.mapped)
+	case t.mapped.Info["master_link_status"] == "up":
+		return fmt.Errorf("%s is a replica of %s:%s: list that server too", t.mapped, t.mapped.Info["master_host"],
+			t.mapped.Info["master_port"])
 	case !isMember:
 		p.doubt("the cluster has dropped this shard. It will hide its keys in the slots that others have taken since")
 	}
@@ -81,5 +88,11 @@ func (t *addition) addWatchingAgain(p *plan, watch *watch) {
 		finish = t.join
 	}
 	p.add(finish, "wait until it is part of its cluster")
+	p.abort = func() string {
+		if f, err := t.dir.locate(t.name); err == nil && f.record["failover-obstacle"] != "" {
+			return fmt.Sprintf("The sentinels watch %s now, and say: %s", t.name, f.record["failover-obstacle"])
+		}
+		return "Run the task again to finish"
+	}
 	p.result = func() string { return t.name + " is a shard, and the sentinels watch it again." }
 }
