@@ -207,7 +207,9 @@ func (t *deadRemoval) addTakeover(p *plan, id string) error {
 		}
 	}
 	p.doubt("the keys of %s are given up, and the other shards serve those slots empty", describeSlots(unowned))
-	t.distribute(p, t.shares(), unowned)
+	shares := t.shares()
+	t.distribute(p, shares, unowned)
+	t.compareClaimants(p, shares)
 	p.add(t.awaitInformed, "wait until all servers know the new owners")
 	return nil
 }
