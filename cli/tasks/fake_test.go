@@ -30,7 +30,11 @@ func fakeNodeAt(t *testing.T, host, kind string, answer func(command string) str
 			if err != nil {
 				return
 			}
-			if _, err := conn.Write([]byte(answer(strings.Join(textsOf(v), " ")))); err != nil {
+			var words []string
+			for _, e := range v.Elems {
+				words = append(words, e.Str)
+			}
+			if _, err := conn.Write([]byte(answer(strings.Join(words, " ")))); err != nil {
 				return
 			}
 		}

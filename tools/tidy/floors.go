@@ -287,13 +287,16 @@ var rooms = []room{
 	{path: "cli/preflight", floor: 4, may: []string{
 		"cli/client", "cli/remote", "cli/report", "cli/sentinels", "configs", "frontend/outlook", "frontend/resp",
 	}},
+	{path: "cli/upgradecheck", floor: 4, may: []string{
+		"cli/options", "cli/remote", "cli/sentinels", "configs", "frontend/resp", "internal/upgrade", "internal/vfs",
+	}},
 	{path: "cli/clusters", floor: 4, may: []string{
 		"cli/client", "cli/options", "cli/reply", "cli/clusternodes", "frontend/resp", "internal/vfs", "internal/datafile",
 	}},
 	{path: "cli/tasks", floor: 4, may: []string{
 		"cli/preflight",
 		"cli/sentinels", "cli/client", "cli/options", "cli/manual", "cli/reply", "frontend/resp", "internal/vfs",
-		"store/...", "configs", "internal/upgrade", "internal/datafile",
+		"store/...", "internal/datafile", "cli/upgradecheck",
 		"cli/clusternodes", "cli/remote", "cli/report", "cli/retry",
 	}},
 	{path: "cli/...", floor: 5, never: slices.Concat(controlPlane, dataPlane)},
