@@ -3,12 +3,12 @@ package clusters
 import (
 	"encoding/json"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"valkey/cli/client"
+	"valkey/cli/dumps"
 	"valkey/cli/options"
 	"valkey/internal/datafile"
 	"valkey/internal/vfs"
@@ -17,21 +17,6 @@ import (
 // draftSuffix is appended to the names of a backup's files until all are complete, so that a failure leaves an earlier
 // backup intact.
 const draftSuffix = ".partial"
-
-// layoutFile is the file in a backup folder that lists the nodes and their slots.
-const layoutFile = "nodes.json"
-
-// saved is one node's entry in a backup's nodes.json.
-type saved struct {
-	Name      string   `json:"name"`
-	Host      string   `json:"host"`
-	Port      int      `json:"port"`
-	Replicate *string  `json:"replicate"`
-	Slots     [][2]int `json:"slots"`
-	Count     int      `json:"slots_count"`
-	Flags     string   `json:"flags"`
-	Epoch     int      `json:"current_epoch"`
-}
 
 // standIn saves a replica's dump in place of each unreachable primary, and marks that replica as the primary in
 // m.nodes. It picks the replica with the highest offset. A replica without keys may have lost them, and does not
@@ -66,10 +51,9 @@ func (m *manager) standIn(folder string) (done []*node) {
 }
 
 // coversMore reports whether an earlier backup's nodes.json covers more slots than the given number.
-func coversMore(file string, slots int) bool {
-	var earlier []saved
-	text, err := os.ReadFile(file)
-	if err != nil || json.Unmarshal(text, &earlier) != nil {
+func coversMore(folder string, slots int) bool {
+	earlier, err := dumps.ReadLayout(folder)
+	if err != nil {
 		return false
 	}
 	for _, n := range earlier {
@@ -79,7 +63,7 @@ func coversMore(file string, slots int) bool {
 }
 
 func (n *node) dumpFile(folder string) string {
-	return filepath.Join(folder, fmt.Sprintf("valkey-node-%s-%d-%s.rdb", n.host, n.port, n.id))
+	return dumps.SavedNode{Name: n.id, Host: n.host, Port: n.port}.File(folder, "valkey")
 }
 
 // save writes n's dump into folder, under its draft name.
@@ -151,7 +135,7 @@ func (m *manager) backup(args []string) error {
 	sound := m.inspect(true)
 	standIns := m.standIn(folder)
 	gaps := m.uncovered()
-	if len(gaps) > 0 && coversMore(filepath.Join(folder, layoutFile), slotCount-len(gaps)) {
+	if len(gaps) > 0 && coversMore(folder, slotCount-len(gaps)) {
 		return options.Sayf("[ERR] No node has the data of %d slots, and the backup in %s has more: choose another folder.",
 			len(gaps), folder)
 	}
@@ -180,12 +164,14 @@ func (m *manager) backup(args []string) error {
 	return nil
 }
 
-// installBackup renames the drafts to their final names, and writes layoutFile.
+// installBackup renames the drafts to their final names, and writes dumps.LayoutFile.
 func (m *manager) installBackup(folder string) error {
-	list := make([]saved, len(m.nodes))
+	list := make([]dumps.SavedNode, len(m.nodes))
 	for i, n := range m.nodes {
-		list[i] = saved{n.id, n.host, n.port, nil, append([][2]int{}, n.slots.ranges()...), n.slots.count(), n.flags,
-			options.Atoi(n.epoch)}
+		list[i] = dumps.SavedNode{
+			Name: n.id, Host: n.host, Port: n.port, Slots: append([][2]int{}, n.slots.ranges()...), Count: n.slots.count(),
+			Flags: n.flags, Epoch: options.Atoi(n.epoch),
+		}
 		if !n.isPrimary() {
 			list[i].Replicate = &n.primary
 			continue
@@ -195,7 +181,7 @@ func (m *manager) installBackup(folder string) error {
 			return err
 		}
 	}
-	file := filepath.Join(folder, layoutFile)
+	file := filepath.Join(folder, dumps.LayoutFile)
 	m.say(info, "Saving cluster configuration to: %s", file)
 	text, err := json.MarshalIndent(list, "", "  ")
 	if err != nil {

@@ -1,7 +1,6 @@
 package tasks
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"valkey/cli/dumps"
 	"valkey/cli/remote"
 	"valkey/cli/report"
 	"valkey/cli/retry"
@@ -26,12 +26,12 @@ type backup struct {
 	began time.Time
 	// picks holds the choice of a source server for the fleet, or for each shard that has slots.
 	picks []*pick
-	dump  *dump
+	dump  *dumps.Dump
 
 	destination string
 	// series is the folder of dated backups. It is nil without --keep.
-	series *series
-	draft  *draft
+	series *dumps.Series
+	draft  *dumps.Draft
 	// larger names an earlier backup that has much more data than the new dump, and so must be kept. It is "" if there is
 	// none.
 	larger string
@@ -42,7 +42,7 @@ type backup struct {
 func planBackup(ctx context.Context, r *runner, args []string) (_ *plan, err error) {
 	b := &backup{runner: r, destination: args[0]}
 	out := r.ui.Out
-	if b.destination == standardStream {
+	if b.destination == dumps.StandardStream {
 		r.ui.Out = r.ui.Errs
 	}
 	if err := r.wait.settle(ctx, b.findFleets); err != nil {
@@ -59,7 +59,7 @@ func planBackup(ctx context.Context, r *runner, args []string) (_ *plan, err err
 		title:   fmt.Sprintf("Back up %s to %s", b.scope, b.destination),
 		healthy: b.chooseSources, result: b.result,
 	}
-	if args[0] == standardStream {
+	if args[0] == dumps.StandardStream {
 		p.add(func(ctx context.Context) error { return b.stream(ctx, out) }, "fetch a dump from %s, and verify it on its way",
 			b.origin())
 		p.abort = func() string { return "The output is incomplete: discard it" }
@@ -135,15 +135,15 @@ func (b *backup) seriesName() string {
 func (b *backup) checkDestination() (err error) {
 	switch info, _ := os.Stat(b.destination); {
 	case b.opts.keep > 0:
-		b.series, err = newSeries(b.destination, b.seriesName())
-	case b.destination == standardStream && b.shell.Screen:
+		b.series, err = dumps.NewSeries(b.destination, b.seriesName())
+	case b.destination == dumps.StandardStream && b.shell.Screen:
 		err = errors.New("standard output is a terminal: redirect it, or name a file")
-	case b.destination == standardStream:
+	case b.destination == dumps.StandardStream:
 		b.destination = "standard output"
 	case info != nil && info.IsDir():
 		err = fmt.Errorf("%s is a folder: add --keep N for dated files in it", b.destination)
 	default:
-		b.destination, err = checkDestination(b.destination)
+		b.destination, err = dumps.CheckDestination(b.destination)
 	}
 	return err
 }
@@ -152,9 +152,9 @@ func (b *backup) planFile(p *plan) {
 	p.add(b.receive, "fetch a dump from %s", b.origin())
 	p.addRecovery(b.check, "verify it")
 	p.abort = func() string {
-		b.draft.drop()
-		if b.draft != nil && b.draft.installed {
-			return "The new backup is in " + b.draft.name
+		b.draft.Drop()
+		if b.draft != nil && b.draft.Installed {
+			return "The new backup is in " + b.draft.Final
 		}
 		return b.destination + " is as it was"
 	}
@@ -163,13 +163,13 @@ func (b *backup) planFile(p *plan) {
 		return
 	}
 	p.addRecovery(b.install, "sync it to disk, and name it after the time")
-	p.addRecovery(func(context.Context) error { return b.series.prune(b.opts.keep, b.draft.name) },
+	p.addRecovery(func(context.Context) error { return b.series.Prune(b.opts.keep, b.draft.Final) },
 		"keep the newest "+report.Count(b.opts.keep, "backup")+", and delete older ones")
 }
 
 func (b *backup) result() string {
 	if b.draft != nil {
-		b.destination = b.draft.name
+		b.destination = b.draft.Final
 	}
 	mayBeStale := false
 	for _, p := range b.picks {
@@ -184,52 +184,18 @@ func (b *backup) result() string {
 	return fmt.Sprintf("Saved %s from %s to %s.", b.dump, remote.Addresses(b.sources()), b.destination)
 }
 
-// stream writes the dump to out and verifies it on the way, without a temporary file. The dump's last bytes are written
-// only after the check, so that output which fails it can never be restored.
-func (b *backup) stream(ctx context.Context, out io.Writer) (err error) {
-	received, sent := io.Pipe()
-	checked := make(chan error, 1)
-	go func() { // The goroutine ends with the pipe, and stream waits for it.
-		var err error
-		if b.dump, err = inspect("the dump", received); err == nil {
-			_, err = io.Copy(io.Discard, received)
-		}
-		received.CloseWithError(err)
-		checked <- err
-	}()
-	body := &withheld{to: out}
-	err = b.fetchDump(ctx, io.MultiWriter(sent, body))
-	sent.CloseWithError(err)
-	if err := cmp.Or(err, <-checked); err != nil {
-		return err
-	}
-	if err := b.checkContents(); err != nil {
-		return err
-	}
-	_, err = out.Write(body.end)
-	return err
-}
-
-// withheld is a writer that forwards a dump except for the last 9 bytes, its EOF marker and checksum, which it keeps in
-// end.
-type withheld struct {
-	to  io.Writer
-	end []byte
-}
-
-func (w *withheld) Write(b []byte) (int, error) {
-	const endBytes = 9
-	w.end = append(w.end, b...)
-	n, err := w.to.Write(w.end[:max(len(w.end)-endBytes, 0)])
-	w.end = append(w.end[:0], w.end[n:]...)
-	return len(b), err
+func (b *backup) stream(ctx context.Context, out io.Writer) error {
+	return dumps.Stream(out, func(to io.Writer) error { return b.fetchDump(ctx, to) }, func(d *dumps.Dump) error {
+		b.dump = d
+		return b.checkContents()
+	})
 }
 
 func (b *backup) receive(ctx context.Context) (err error) {
 	if b.series != nil {
-		b.draft, err = b.series.newDraft()
+		b.draft, err = b.series.NewDraft()
 	} else {
-		b.draft, err = newDraft(b.destination)
+		b.draft, err = dumps.NewDraft(b.destination)
 	}
 	if err != nil {
 		return err
@@ -249,13 +215,13 @@ func (b *backup) fetchDump(ctx context.Context, to io.Writer) error {
 		scratch = filepath.Dir(b.draft.Name())
 	}
 	for try := 1; ; try++ {
-		err := b.files.fetchMerged(ctx, b.sources(), scratch, to, func(i int, part *fetched) error {
+		err := b.files.FetchMerged(ctx, b.sources(), scratch, to, func(i int, part *dumps.Fetched) error {
 			if err := b.picks[i].complete(ctx, part); err != nil {
 				return fmt.Errorf("%s: %w", b.picks[i].name, err)
 			}
 			return nil
 		})
-		if !errors.Is(err, errMoved) || try == triesMax {
+		if !errors.Is(err, dumps.ErrMoved) || try == triesMax {
 			return err
 		}
 		b.ui.Say("      slots have moved, so the shards are copied again")
@@ -268,16 +234,16 @@ func (b *backup) checkContents() error {
 	switch {
 	case b.scope.isSharded():
 		return nil
-	case b.scope.alone && b.dump.head[rdb.AuxSlotMap] == "":
+	case b.scope.alone && b.dump.Head[rdb.AuxSlotMap] == "":
 		return fmt.Errorf("the dump has no slot map: %s has lost its data", b.picks[0].source.Node)
-	case !b.scope.alone && b.dump.head[rdb.AuxSlotMap] != "":
+	case !b.scope.alone && b.dump.Head[rdb.AuxSlotMap] != "":
 		return errLateShard(b.scope.names[0])
 	}
 	return b.picks[0].source.vouchesFor(b.dump)
 }
 
 func (b *backup) check(ctx context.Context) (err error) {
-	if b.dump, err = b.files.verify(ctx, b.draft.Name(), b.draft); err != nil {
+	if b.dump, err = b.files.Verify(ctx, b.draft.Name(), b.draft); err != nil {
 		return err
 	}
 	if err := b.checkContents(); err != nil {
@@ -291,19 +257,19 @@ func (b *backup) check(ctx context.Context) (err error) {
 func (b *backup) compare(ctx context.Context) (err error) {
 	earlier := []string{b.destination}
 	if b.series != nil {
-		if earlier, err = b.series.files(); err != nil {
+		if earlier, err = b.series.Files(); err != nil {
 			return err
 		}
 	}
 	for _, name := range earlier {
-		switch former, err := b.files.verifyFile(ctx, name); {
+		switch former, err := b.files.VerifyFile(ctx, name); {
 		case errors.Is(err, os.ErrPermission) && b.series != nil:
 			b.larger = name // Keep another user's file, which may be the last good backup.
 		case err != nil:
 			continue
 		case b.series == nil && b.dump.Keys() == 0 && former.Keys() > 0:
 			return fmt.Errorf("the fleet has no keys, and %s has %d: choose another name", name, former.Keys())
-		case b.dump.hasShrunkFrom(former):
+		case b.dump.HasShrunkFrom(former):
 			b.larger = name
 		}
 		break
@@ -315,11 +281,11 @@ func (b *backup) install(ctx context.Context) error {
 	if ctx.Err() != nil {
 		return report.ErrInterrupted
 	}
-	defer b.draft.drop()
+	defer b.draft.Drop()
 	if b.larger != "" {
 		kept := b.larger + b.began.Format(".until-20060102-150405.000")
 		if b.series != nil {
-			kept = keptName(b.larger)
+			kept = dumps.KeptName(b.larger)
 		}
 		if os.Link(b.larger, kept) != nil { // Some file systems have no hard links.
 			if err := datafile.Rename(vfs.OS{}, b.larger, kept, datafile.Copied); err != nil {
@@ -328,5 +294,5 @@ func (b *backup) install(ctx context.Context) error {
 		}
 		b.ui.Say("Note: the former backup may have much more data than this one, so it is kept as %s", kept)
 	}
-	return b.draft.install()
+	return b.draft.Install()
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"valkey/cli/client"
+	"valkey/cli/dumps"
 	"valkey/cli/sentinels"
 )
 
@@ -29,7 +30,7 @@ func TestBackupWaitsForASentinelsFirstAnswerOnly(t *testing.T) {
 	must(t, err)
 	r := newRunner(Shell{Group: group, Out: io.Discard, Errs: io.Discard}, settings{timeout: timeoutDefault})
 	defer r.close()
-	_, err = planBackup(t.Context(), r, []string{standardStream})
+	_, err = planBackup(t.Context(), r, []string{dumps.StandardStream})
 	if err == nil || !strings.Contains(err.Error(), `no primary is called "other"`) || questions.Load() != 1 {
 		t.Errorf("after %d questions: %v", questions.Load(), err)
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 
+	"valkey/cli/dumps"
 	"valkey/cli/remote"
 	"valkey/cli/report"
 	"valkey/cli/retry"
@@ -56,7 +57,7 @@ func (u *upload) checkHistory() error {
 	if err := f.checkPrimary(); err != nil {
 		return err
 	}
-	if len(f.replicas) > 0 && positionOf(f.primary).id != u.status["replid"] {
+	if len(f.replicas) > 0 && dumps.PositionOf(f.primary).ID != u.status["replid"] {
 		return retry.Finalf("%s no longer has the restored history", f.primary)
 	}
 	return nil

@@ -1,6 +1,7 @@
 package tasks
 
 import (
+	"io"
 	"net"
 	"strings"
 	"sync"
@@ -52,4 +53,18 @@ func fakeNodeAt(t *testing.T, host, kind string, answer func(command string) str
 		running.Wait()
 	})
 	return n
+}
+
+func quietRunner(t *testing.T) *runner {
+	t.Helper()
+	r := newRunner(Shell{Out: io.Discard}, settings{})
+	t.Cleanup(r.close)
+	return r
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
 }

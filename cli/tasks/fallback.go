@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"valkey/cli/dumps"
 	"valkey/cli/remote"
 	"valkey/cli/retry"
 )
@@ -35,8 +36,8 @@ func (u *upload) couldLeadWithFormerData(l laggard) bool {
 	if !l.isFull || l.Refresh() != nil || l.Info["aof_enabled"] == "1" && l.free < logRoomMin {
 		return false
 	}
-	at := positionOf(l.Node)
-	return at.id == u.heldAt.id && at.offset >= u.heldAt.offset
+	at := dumps.PositionOf(l.Node)
+	return at.ID == u.heldAt.ID && at.Offset >= u.heldAt.Offset
 }
 
 // fallBack tries to fail over to a replica that still has the former data, and reports success. The old primary refuses
@@ -87,7 +88,7 @@ func (u *upload) checkFallenBack() error {
 	switch i := slices.IndexFunc(f.replicas, leads); {
 	case i < 0 || leads(f.primary):
 		return fmt.Errorf("%s is still a primary", f.primary)
-	case f.replicas[i].Info["master_replid2"] != u.heldAt.id:
+	case f.replicas[i].Info["master_replid2"] != u.heldAt.ID:
 		return retry.Finalf("%s leads with other data", f.replicas[i])
 	}
 	return nil

@@ -52,17 +52,17 @@ func (k *keyRestore) compare(ctx context.Context, name string) (err error) {
 	if k.source, err = k.openSource(ctx, name); err != nil {
 		return err
 	}
-	if k.batches.file, err = k.files.scratchFile(k.scratch); err != nil {
+	if k.batches.file, err = k.files.ScratchFile(k.scratch); err != nil {
 		return err
 	}
 	if err := k.eachSelected(ctx, c.take); err != nil {
 		return err
 	}
 	if c.found == 0 && k.scope.alone {
-		return fmt.Errorf("%s has none of %s in the slots of that shard", k.source.name, k.opts.selection)
+		return fmt.Errorf("%s has none of %s in the slots of that shard", k.source.Name, k.opts.selection)
 	}
 	if c.found == 0 {
-		return fmt.Errorf("%s has none of %s", k.source.name, k.opts.selection)
+		return fmt.Errorf("%s has none of %s", k.source.Name, k.opts.selection)
 	}
 	for i, t := range k.targets {
 		if k.opts.deleteExtra {
@@ -77,7 +77,7 @@ func (k *keyRestore) compare(ctx context.Context, name string) (err error) {
 	if census == nil {
 		return nil
 	}
-	present, err := census.count(&k.source.owned)
+	present, err := census.count(&k.source.Owned)
 	k.extra += max(present-c.shared, 0)
 	return err
 }

@@ -92,7 +92,7 @@ func (c *keyCensus) count(slots *slot.Set) (keys int, err error) {
 func (c *comparison) queueExtra(ctx context.Context, target int) error {
 	return c.targets[target].scan(ctx, &c.opts.selection, func(db int, name string) error {
 		key := []byte(name)
-		if _, listed := c.listed[c.hash(db, key)]; listed || !c.source.owned.Has(slot.Of(key)) {
+		if _, listed := c.listed[c.hash(db, key)]; listed || !c.source.Owned.Has(slot.Of(key)) {
 			return nil
 		}
 		return c.queue(target, db, keyChange{key: key})

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"valkey/cli/dumps"
 	"valkey/cli/report"
 	"valkey/cli/retry"
 	"valkey/store"
@@ -26,7 +27,7 @@ type keyRestore struct {
 	// before holds the shards as they were at the start.
 	before   []shard
 	tendedAt time.Time
-	source   *clusterBackup
+	source   *dumps.Backup
 	targets  []*keyTarget
 	// scale is an empty store, in which values are built to learn their size.
 	scale *store.Store
@@ -85,7 +86,7 @@ func planKeyRestore(ctx context.Context, r *runner, name string) (_ *plan, err e
 	if k.scale, err = store.New(store.Options{Databases: 1, Kinds: kinds.All()}); err != nil {
 		return nil, err
 	}
-	r.files.open = append(r.files.open, k.scale)
+	r.files.Hold(k.scale)
 	if err := k.findTargets(ctx); err != nil {
 		return nil, err
 	}
@@ -101,8 +102,8 @@ func planKeyRestore(ctx context.Context, r *runner, name string) (_ *plan, err e
 
 func (k *keyRestore) planChanges() *plan {
 	p := &plan{
-		title: fmt.Sprintf("Restore %s of %s from %s (taken at %s)", k.opts.selection, k.top, k.source.name,
-			k.source.dumps[0].taken()),
+		title: fmt.Sprintf("Restore %s of %s from %s (taken at %s)", k.opts.selection, k.top, k.source.Name,
+			k.source.Parts[0].Taken()),
 		healthy: k.healthy,
 		abort: func() string {
 			return fmt.Sprintf("Confirmed so far: %s.%s\nRun the task again to restore the rest", &k.done, k.former.where())
@@ -120,7 +121,7 @@ func (k *keyRestore) planChanges() *plan {
 	if k.extra > 0 {
 		p.note("deleted, missing or expired in the file, and kept unless you add --delete-extra: %s",
 			report.Count(k.extra, "key"))
-	} else if !k.opts.dryRun && !k.opts.deleteExtra && !k.source.owned.Empty() {
+	} else if !k.opts.dryRun && !k.opts.deleteExtra && !k.source.Owned.Empty() {
 		p.note("chosen keys that the file lacks stay, unless you add --delete-extra; --dry-run counts them")
 	}
 	changes := fmt.Sprintf("add %s, overwrite %d and delete %d", report.Count(k.planned.added, "key"),

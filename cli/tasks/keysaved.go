@@ -6,6 +6,8 @@ import (
 	"io"
 	"strconv"
 
+	"valkey/cli/dumps"
+	"valkey/cli/report"
 	"valkey/store"
 	"valkey/store/rdb"
 )
@@ -23,13 +25,13 @@ type savedKeys struct {
 	// began is the Unix time of the task's start. Like the time of any dump, it is by a server's clock.
 	began int64
 
-	file      *draft
+	file      *dumps.Draft
 	out       *rdb.Growing
 	withdrawn bool
 }
 
 func (s *savedKeys) begin() (err error) {
-	if s.file, err = newDraft(s.name); err != nil {
+	if s.file, err = dumps.NewDraft(s.name); err != nil {
 		return err
 	}
 	s.out = rdb.NewGrowing(s.file)
@@ -63,10 +65,10 @@ func (s *savedKeys) add(db int, changes []keyChange) (err error) {
 		s.withdrawn = false // The file must not be written again.
 		return err
 	}
-	if s.file.installed {
+	if s.file.Installed {
 		return nil
 	}
-	return s.file.install()
+	return s.file.Install()
 }
 
 // withdraw takes back the saved values of changes that were not made.
@@ -83,7 +85,7 @@ func (s *savedKeys) withdraw(changes []keyChange) {
 // finish closes the dump. It first rewrites it without the withdrawn values, as a server loads no file that has a key
 // twice.
 func (s *savedKeys) finish(kinds *store.Kinds) error {
-	defer s.file.drop()
+	defer s.file.Drop()
 	if !s.withdrawn {
 		return nil
 	}
@@ -94,8 +96,8 @@ func (s *savedKeys) finish(kinds *store.Kinds) error {
 	if err := clean.begin(); err != nil {
 		return err
 	}
-	defer clean.file.drop()
-	err := s.files.extract(context.Background(), s.file, true, rdb.Extraction{
+	defer clean.file.Drop()
+	err := extract(context.Background(), s.ui, s.file, true, rdb.Extraction{
 		Kinds: kinds, Wanted: func(int, []byte) bool { return true },
 		Visit: func(it *rdb.Item) error {
 			if _, err := clean.out.Key(it.DB, it.Key, it.Payload, it.ExpireAt); err != nil || clean.out.Pending() < batchBytes {
@@ -110,12 +112,12 @@ func (s *savedKeys) finish(kinds *store.Kinds) error {
 	if err := clean.out.Commit(); err != nil {
 		return err
 	}
-	return clean.file.install()
+	return clean.file.Install()
 }
 
 // where returns a sentence that names the dump, with a leading space, or "" if nothing was saved.
 func (s *savedKeys) where() string {
-	if s.file == nil || !s.file.installed {
+	if s.file == nil || !s.file.Installed {
 		return ""
 	}
 	return " The replaced values are in " + s.name + "."
@@ -123,7 +125,7 @@ func (s *savedKeys) where() string {
 
 // extract is like rdb.Extract, but delivers only keys. From a partial dump it omits those that were withdrawn, and
 // delivers those that it lists as deleted without a payload.
-func (w *workspace) extract(ctx context.Context, file io.ReaderAt, partial bool, x rdb.Extraction) error {
+func extract(ctx context.Context, ui *report.Console, file io.ReaderAt, partial bool, x rdb.Extraction) error {
 	withdrawn, visit, wanted := map[int64]bool{}, x.Visit, x.Wanted
 	x.Visit = func(it *rdb.Item) error {
 		switch {
@@ -145,10 +147,10 @@ func (w *workspace) extract(ctx context.Context, file io.ReaderAt, partial bool,
 	}
 	if partial {
 		x.Wanted = func(int, []byte) bool { return false }
-		if err := rdb.Extract(whole(file), x); err != nil {
+		if err := rdb.Extract(dumps.Whole(file), x); err != nil {
 			return err
 		}
 		x.Wanted = wanted
 	}
-	return rdb.Extract(w.ui.Meter(ctx, whole(file), "read"), x)
+	return rdb.Extract(ui.Meter(ctx, dumps.Whole(file), "read"), x)
 }

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"time"
 
+	"valkey/cli/dumps"
 	"valkey/internal/glob"
 	"valkey/internal/slot"
 	"valkey/store/rdb"
@@ -62,35 +63,35 @@ func errPartial(name string) error {
 		"pattern, and without --delete-extra", name)
 }
 
-func (k *keyRestore) openSource(ctx context.Context, name string) (s *clusterBackup, err error) {
+func (k *keyRestore) openSource(ctx context.Context, name string) (s *dumps.Backup, err error) {
 	if k.opts.fromSetAside {
 		s, err = k.openKept(ctx, name)
 	} else {
-		s, err = k.files.openBackup(ctx, name, k.scratch)
+		s, err = k.files.OpenBackup(ctx, name, k.scratch)
 	}
-	if err != nil || s.isFolder() {
+	if err != nil || s.IsFolder() {
 		return s, err
 	}
-	in := s.dumps[0]
-	if pattern := in.head[rdb.AuxPattern]; pattern != "" && pattern == string(k.opts.selection.pattern) {
-		in.partial = false // The file has every selected key.
+	in := s.Parts[0]
+	if pattern := in.Head[rdb.AuxPattern]; pattern != "" && pattern == string(k.opts.selection.pattern) {
+		in.Partial = false // The file has every selected key.
 	}
-	if in.partial && k.opts.deleteExtra && in.head[rdb.AuxDeleted] == "" {
-		return nil, errPartial(in.name)
+	if in.Partial && k.opts.deleteExtra && in.Head[rdb.AuxDeleted] == "" {
+		return nil, errPartial(in.Name)
 	}
-	if len(k.targets) > 1 || in.head[rdb.AuxSlotMap] != "" { // Otherwise slots play no part.
-		if err := s.scan(ctx); err != nil {
+	if len(k.targets) > 1 || in.Head[rdb.AuxSlotMap] != "" { // Otherwise slots play no part.
+		if err := s.Scan(ctx); err != nil {
 			return nil, err
 		}
 	}
 	switch {
-	case in.partial:
-		s.owned = slot.Set{}
-	case len(k.targets) > 1 && !in.hasMap:
+	case in.Partial:
+		s.Owned = slot.Set{}
+	case len(k.targets) > 1 && !in.HasMap:
 		// The file may be of one node, and does not say which slots that had.
 		for _, t := range k.targets {
-			if !in.filled.Meets(&t.slots) {
-				s.owned = *s.owned.Without(&t.slots)
+			if !in.Filled.Meets(&t.slots) {
+				s.Owned = *s.Owned.Without(&t.slots)
 				k.ui.Caveat("the file has no key of the slots of %s, whose keys stay as they are", t.Node)
 			}
 		}
@@ -99,7 +100,7 @@ func (k *keyRestore) openSource(ctx context.Context, name string) (s *clusterBac
 }
 
 // openKept makes a dump of a set-aside item, which lasts only as an open file.
-func (k *keyRestore) openKept(ctx context.Context, name string) (_ *clusterBackup, err error) {
+func (k *keyRestore) openKept(ctx context.Context, name string) (_ *dumps.Backup, err error) {
 	d := &keptDump{runner: k.runner, destination: filepath.Join(k.scratch, "dump.rdb")}
 	if d.item, err = findKeptItem(k.runner, name); err != nil {
 		return nil, err
@@ -115,26 +116,24 @@ func (k *keyRestore) openKept(ctx context.Context, name string) (_ *clusterBacku
 	if err != nil {
 		return nil, err
 	}
-	in := &input{name: d.item.id()}
-	if in.file, err = k.files.openPlain(ctx, d.made, k.scratch); err != nil {
-		return nil, err
+	in, err := k.files.OpenInput(ctx, d.made, k.scratch)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", d.item.id(), err)
 	}
-	if err := k.files.checkInput(ctx, in); err != nil {
-		return nil, err
-	}
-	in.partial = in.partial || form == "tail"
+	in.Name = d.item.id()
+	in.Partial = in.Partial || form == "tail"
 	if kept, err := time.Parse(time.RFC3339, d.item.Row["time"]); err == nil && form != "dump" {
-		in.head["ctime"] = strconv.FormatInt(kept.Unix(), 10) // The dump itself has only just been made.
+		in.Head["ctime"] = strconv.FormatInt(kept.Unix(), 10) // The dump itself has only just been made.
 	}
-	return k.files.backupOf(in, k.scratch), nil
+	return k.files.BackupOf(in, k.scratch), nil
 }
 
 // eachSelected calls visit once for each selected key of the source.
 func (k *keyRestore) eachSelected(ctx context.Context, visit func(*rdb.Item) error) error {
-	for _, d := range k.source.dumps {
-		wanted := func(db int, key []byte) bool { return k.opts.selection.has(db, key) && k.source.counts(d, db, key) }
+	for _, d := range k.source.Parts {
+		wanted := func(db int, key []byte) bool { return k.opts.selection.has(db, key) && k.source.Counts(d, db, key) }
 		x := rdb.Extraction{Kinds: k.scale.Kinds(), Wanted: wanted, Visit: visit}
-		if err := k.files.extract(ctx, d.file, d.partial, x); err != nil {
+		if err := extract(ctx, k.ui, d.File, d.Partial, x); err != nil {
 			return err
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"valkey/cli/dumps"
 	"valkey/cli/remote"
 	"valkey/frontend/resp"
 	"valkey/internal/slot"
@@ -44,7 +45,7 @@ func (t *keyTarget) errReply(command string) error {
 
 // send sends the queued commands.
 func (t *keyTarget) send() error {
-	if err := cmp.Or(t.Conn.SetDeadline(time.Now().Add(transferSilenceMax)), t.Conn.Flush()); err != nil {
+	if err := cmp.Or(t.Conn.SetDeadline(time.Now().Add(dumps.TransferSilenceMax)), t.Conn.Flush()); err != nil {
 		return t.Broken(err)
 	}
 	return nil

@@ -7,6 +7,7 @@ import (
 	"math"
 	"strconv"
 
+	"valkey/cli/dumps"
 	"valkey/cli/remote"
 	"valkey/cli/report"
 	"valkey/cli/sentinels"
@@ -41,7 +42,7 @@ func (k *keyRestore) findTargets(ctx context.Context) (err error) {
 			return err
 		}
 		t := &keyTarget{Node: s.primary.Another(), slots: s.slots, before: s.primary.Info}
-		t.Patience = transferSilenceMax
+		t.Patience = dumps.TransferSilenceMax
 		k.dir.own = append(k.dir.own, t.Node)
 		limits, _ := t.Record("CONFIG", "GET", "proto-max-bulk-len", "client-query-buffer-limit") // It may be switched off.
 		t.payloadMax = cmp.Or(min(limits.Int("proto-max-bulk-len"), limits.Int("client-query-buffer-limit")), math.MaxInt64)

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"valkey/cli/client"
+	"valkey/cli/dumps"
 	"valkey/cli/remote"
 	"valkey/cli/retry"
 )
@@ -223,7 +224,7 @@ func (l *lease) close() {
 }
 
 // recordBackup reports a completed backup to the sentinels, for their metric of the latest backup's age.
-func recordBackup(r *runner, names []string, d *dump) {
+func recordBackup(r *runner, names []string, d *dumps.Dump) {
 	l := r.newLease()
 	defer l.close()
 	var err error

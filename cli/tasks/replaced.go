@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"time"
 
+	"valkey/cli/dumps"
 	"valkey/cli/remote"
 	"valkey/internal/vfs"
 )
@@ -31,27 +32,27 @@ func choosePlaces(r *runner, restored, extension string) (p places, err error) {
 	p.scratch = filepath.Dir(restored)
 	isPipe := p.scratch == "/dev" || p.scratch == "/dev/fd" || p.scratch == "/proc/self/fd"
 	switch {
-	case restored == standardStream && (r.ui.Terminal || !r.ui.Yes && !r.opts.dryRun):
+	case restored == dumps.StandardStream && (r.ui.Terminal || !r.ui.Yes && !r.opts.dryRun):
 		return p, errors.New("- takes the dump from a pipe or a redirection, which cannot also answer: add --yes")
 	case r.opts.noSave && r.opts.saveTo != "":
 		return p, errSaveAndNot
 	case isPipe, r.opts.fromSetAside:
 		p.scratch = "."
-	case isBackupFolder(restored):
+	case dumps.IsBackupFolder(restored):
 		p.scratch = restored
 	}
 	if r.opts.noSave {
-		if checkWritable(p.scratch) != nil {
+		if dumps.CheckWritable(p.scratch) != nil {
 			p.scratch = os.TempDir()
 		}
 		return p, nil
 	}
 	name := cmp.Or(r.opts.saveTo, filepath.Join(p.scratch, time.Now().Format("replaced-20060102-150405")+extension))
-	if name, err = checkDestination(filepath.Clean(name)); err != nil {
+	if name, err = dumps.CheckDestination(filepath.Clean(name)); err != nil {
 		return p, fmt.Errorf("%w: give a new name for the replaced data with --save-to, or drop it with --no-save", err)
 	}
 	p = places{replaced: name, scratch: filepath.Dir(name)}
-	for i := 2; exists(p.replaced); i++ {
+	for i := 2; dumps.Exists(p.replaced); i++ {
 		p.replaced = name + "." + strconv.Itoa(i)
 	}
 	return p, nil
@@ -113,30 +114,31 @@ func (s *restore) copyPrimaries(ctx context.Context) error {
 	case !s.scope.isSharded():
 		return s.uploads[0].copyPrimary(ctx, s.replaced)
 	}
-	return s.files.save(ctx, s.replaced, func(to io.Writer) error {
-		return s.files.fetchMerged(ctx, s.primaries(), s.scratch, to, func(i int, part *fetched) error {
-			if part.err != nil {
-				return part.err
+	return s.files.Save(ctx, s.replaced, func(to io.Writer) error {
+		return s.files.FetchMerged(ctx, s.primaries(), s.scratch, to, func(i int, part *dumps.Fetched) error {
+			if part.Err != nil {
+				return part.Err
 			}
-			return s.uploads[i].checkCopy(part.dump)
+			return s.uploads[i].checkCopy(part.Dump)
 		})
 	}, nil)
 }
 
 func (s *restore) copyToFolder(ctx context.Context) error {
-	var layout []savedNode
+	var layout []dumps.SavedNode
 	for _, u := range s.uploads {
-		n := savedNode{Name: u.shard.nodeID, Host: u.fleet.primary.Target.Host, Port: u.fleet.primary.Target.Port}
+		at := u.fleet.primary.Target
+		n := dumps.SavedNode{Name: u.shard.nodeID, Host: at.Host, Port: at.Port, Count: u.slots.Len(), Flags: "master"}
 		for _, r := range u.slots.Ranges() {
 			n.Slots = append(n.Slots, [2]int{r.First, r.Last})
 		}
 		layout = append(layout, n)
 	}
-	if err := writeLayout(s.replaced, layout); err != nil {
+	if err := dumps.WriteLayout(s.replaced, layout); err != nil {
 		return err
 	}
 	for i, u := range s.uploads {
-		if err := u.copyPrimary(ctx, layout[i].file(s.replaced, "valkey")); err != nil {
+		if err := u.copyPrimary(ctx, layout[i].File(s.replaced, "valkey")); err != nil {
 			return err
 		}
 	}
@@ -144,14 +146,14 @@ func (s *restore) copyToFolder(ctx context.Context) error {
 }
 
 func (u *upload) copyPrimary(ctx context.Context, name string) error {
-	return u.files.save(ctx, name, func(to io.Writer) error { return u.files.fetch(ctx, u.fleet.primary, to) },
+	return u.files.Save(ctx, name, func(to io.Writer) error { return u.files.Fetch(ctx, u.fleet.primary, to) },
 		u.checkCopy)
 }
 
 // checkCopy fails if d may lack a write that the primary has acknowledged.
-func (u *upload) checkCopy(d *dump) error {
+func (u *upload) checkCopy(d *dumps.Dump) error {
 	// Without replicas, the SYNC itself may have begun a new replication history.
-	if err := d.reaches(u.heldAt); err != nil && len(u.fleet.replicas) > 0 {
+	if err := d.Reaches(u.heldAt); err != nil && len(u.fleet.replicas) > 0 {
 		return fmt.Errorf("%s: %w", u.fleet.name, err)
 	}
 	return nil

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"valkey/cli/dumps"
 	"valkey/cli/remote"
 	"valkey/cli/report"
 	"valkey/internal/slot"
@@ -24,12 +25,12 @@ func planRestore(ctx context.Context, r *runner, args []string) (_ *plan, err er
 	if s.places, err = choosePlaces(r, name, extension); err != nil {
 		return nil, err
 	}
-	b, err := r.files.openBackup(ctx, name, s.scratch)
+	b, err := r.files.OpenBackup(ctx, name, s.scratch)
 	if err != nil {
 		return nil, err
 	}
-	if b.dumps[0].partial {
-		return nil, errPartial(b.name)
+	if b.Parts[0].Partial {
+		return nil, errPartial(b.Name)
 	}
 	if s.restoreTarget, err = findRestoreTarget(ctx, r); err != nil {
 		return nil, err
@@ -46,7 +47,7 @@ func planRestore(ctx context.Context, r *runner, args []string) (_ *plan, err er
 		subject = s.scope.String()
 	}
 	p := s.plan(subject)
-	p.title = fmt.Sprintf("Restore %s from %s (%s, taken at %s)", subject, b.name, contents, b.dumps[0].taken())
+	p.title = fmt.Sprintf("Restore %s from %s (%s, taken at %s)", subject, b.Name, contents, b.Parts[0].Taken())
 	p.healthy = func() error {
 		return every(those(s.uploads, func(u *upload) bool { return p.covers(u.fleet.name) }), s.checkShard)
 	}
@@ -59,30 +60,30 @@ func planRestore(ctx context.Context, r *runner, args []string) (_ *plan, err er
 
 // matchSlots checks that the backup suits the shards. It narrows the restore to the shard that --primary-name names, if
 // the backup is that shard's own dump.
-func (s *restore) matchSlots(ctx context.Context, b *clusterBackup) error {
+func (s *restore) matchSlots(ctx context.Context, b *dumps.Backup) error {
 	if s.scope.cluster == nil && !s.dir.onBus() {
-		if b.isFolder() {
-			return fmt.Errorf("%s is a folder with the backup of a cluster, but %s is no cluster", b.name, s.top)
+		if b.IsFolder() {
+			return fmt.Errorf("%s is a folder with the backup of a cluster, but %s is no cluster", b.Name, s.top)
 		}
 		return nil
 	}
-	if err := b.scan(ctx); err != nil {
+	if err := b.Scan(ctx); err != nil {
 		return err
 	}
 	isOwnDump := func(to *shard) bool {
-		return s.scope.isSharded() && len(b.dumps) == 1 && b.owned == to.slots && b.dumps[0].hasMap &&
+		return s.scope.isSharded() && len(b.Parts) == 1 && b.Owned == to.slots && b.Parts[0].HasMap &&
 			to.slots != *slot.Every()
 	}
 	switch from := cmp.Or(those(s.shards, isOwnDump)...); {
-	case (s.dir.onBus() || !b.dumps[0].hasMap) && isInBackupFolder(b.name):
-		return fmt.Errorf("%s is one shard of a backup, and would empty the others: name its folder", b.name)
+	case (s.dir.onBus() || !b.Parts[0].HasMap) && dumps.IsInBackupFolder(b.Name):
+		return fmt.Errorf("%s is one shard of a backup, and would empty the others: name its folder", b.Name)
 	case from == nil:
 	case from.name == s.dir.group.Name():
 		s.shards = []*shard{from}
 		s.scope.names, s.scope.alone = []string{from.name}, true
 	case slices.ContainsFunc(s.shards, func(other *shard) bool { return other != from && other.hasKeys() }):
 		return fmt.Errorf("%s has only keys of the shard %s, and would empty the others: add --shard %s to "+
-			"restore that shard alone", b.name, from.name, from.name)
+			"restore that shard alone", b.Name, from.name, from.name)
 	}
 	if s.scope.alone {
 		return s.checkShardCoverage(b)
@@ -94,15 +95,15 @@ func (s *shard) hasKeys() bool { return keysOf(s.primary) > 0 }
 
 // checkCoverage fails if the backup has keys in slots that no node serves, or if it lacks served slots, which the
 // restore would empty. The latter is allowed in a cluster without keys.
-func (s *restore) checkCoverage(b *clusterBackup) error {
+func (s *restore) checkCoverage(b *dumps.Backup) error {
 	var served slot.Set
 	for _, to := range s.shards {
 		served.Join(&to.slots)
 	}
-	if homeless := b.filled().Without(&served); !homeless.Empty() {
+	if homeless := b.Filled().Without(&served); !homeless.Empty() {
 		return fmt.Errorf("the backup has keys in %s that no node serves", report.Count(homeless.Len(), "slot"))
 	}
-	missing := served.Without(&b.owned)
+	missing := served.Without(&b.Owned)
 	if missing.Empty() {
 		return nil
 	}
@@ -119,15 +120,15 @@ func (s *restore) checkCoverage(b *clusterBackup) error {
 }
 
 // checkShardCoverage is checkCoverage for one shard, whose slots may have changed since the backup.
-func (s *restore) checkShardCoverage(b *clusterBackup) error {
+func (s *restore) checkShardCoverage(b *dumps.Backup) error {
 	to := s.shards[0]
-	switch missing := to.slots.Without(&b.owned); {
-	case !b.owned.Meets(&to.slots) && b.owned != to.slots:
-		return fmt.Errorf("%s has none of the slots that %s owns now", b.name, to.name)
+	switch missing := to.slots.Without(&b.Owned); {
+	case !b.Owned.Meets(&to.slots) && b.Owned != to.slots:
+		return fmt.Errorf("%s has none of the slots that %s owns now", b.Name, to.name)
 	case missing.Empty():
 	case to.hasKeys():
 		return fmt.Errorf("%s lacks %s that %s owns now, which would be emptied: add --keys '*' --delete-extra to "+
-			"restore only the slots that it has", b.name, describeSlots(missing), to.name)
+			"restore only the slots that it has", b.Name, describeSlots(missing), to.name)
 	default:
 		s.ui.Caveat("the backup lacks %s that %s owns now", describeSlots(missing), to.name)
 	}
@@ -138,7 +139,7 @@ func (s *restore) checkShardCoverage(b *clusterBackup) error {
 
 // prepareUploads splits the backup by the shards' slots, checks that each shard can take its part, and describes the
 // parts. Even a strict shard without slots gets one, since it needs the functions.
-func (s *restore) prepareUploads(ctx context.Context, b *clusterBackup) (contents string, err error) {
+func (s *restore) prepareUploads(ctx context.Context, b *dumps.Backup) (contents string, err error) {
 	shares := make([]*slot.Set, len(s.shards))
 	for i, to := range s.shards {
 		if to.primary.Info.Int("shard_superseded_slots") > 0 && !s.opts.noSave {
@@ -147,7 +148,7 @@ func (s *restore) prepareUploads(ctx context.Context, b *clusterBackup) (content
 		}
 		shares[i] = &to.slots
 	}
-	inputs, err := b.inputsFor(ctx, shares)
+	inputs, err := b.InputsFor(ctx, shares)
 	if err != nil {
 		return "", err
 	}
@@ -202,8 +203,8 @@ func (s *restore) plan(subject string) *plan {
 		if note := noteSetAside(u.fleet.servers()); note != "" {
 			p.note("%s", note)
 		}
-		if limit := primary.Info.Int("maxmemory"); limit > 0 && u.input.memory() > limit+limit/2 {
-			p.note("%s may refuse the file, which takes about %s: raise maxmemory", primary, report.Size(u.input.memory()))
+		if limit := primary.Info.Int("maxmemory"); limit > 0 && u.input.Memory() > limit+limit/2 {
+			p.note("%s may refuse the file, which takes about %s: raise maxmemory", primary, report.Size(u.input.Memory()))
 		}
 	}
 	release := "allow writes"

@@ -76,7 +76,7 @@ func dumpSize(ctx context.Context, r *runner, f *fleet) need {
 	bound := source.Info.Int("used_memory")
 	measure := sync.OnceValue(func() int64 {
 		var count byteCounter
-		if r.files.fetch(ctx, source, &count) != nil {
+		if r.files.Fetch(ctx, source, &count) != nil {
 			return source.Info.Int("used_memory_dataset")
 		}
 		return int64(count)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"valkey/cli/dumps"
 	"valkey/cli/report"
 )
 
@@ -15,7 +16,7 @@ type runner struct {
 	ui    *report.Console
 	wait  *waiter
 	dir   *directory
-	files *workspace
+	files *dumps.Workspace
 
 	// holder identifies this run to other tasks, as the holder of the lease.
 	holder string
@@ -30,12 +31,12 @@ func newRunner(shell Shell, opts settings) *runner {
 	return &runner{
 		shell: shell, opts: opts, ui: ui, dir: newDirectory(shell.Group, opts.shard),
 		wait:  &waiter{ui: ui, timeout: opts.timeout, maxStall: opts.maxStall},
-		files: &workspace{ui: ui, timeout: opts.timeout},
+		files: dumps.NewWorkspace(ui, opts.timeout),
 	}
 }
 
 func (r *runner) close() {
-	r.files.close()
+	r.files.Close()
 	r.dir.close()
 }
 

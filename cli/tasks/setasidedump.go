@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strconv"
 
+	"valkey/cli/dumps"
 	"valkey/cli/report"
 	"valkey/internal/datafile"
 )
@@ -32,7 +33,7 @@ type keptDump struct {
 	// sources are the files and folders that valkey-check-aof replays, in order.
 	sources []string
 	made    string
-	dump    *dump
+	dump    *dumps.Dump
 }
 
 func planKeptDump(_ context.Context, r *runner, args []string) (_ *plan, err error) {
@@ -40,10 +41,10 @@ func planKeptDump(_ context.Context, r *runner, args []string) (_ *plan, err err
 	if d.item, err = findKeptItem(r, args[0]); err != nil {
 		return nil, err
 	}
-	if d.destination, err = checkDestination(args[1]); err != nil {
+	if d.destination, err = dumps.CheckDestination(args[1]); err != nil {
 		return nil, err
 	}
-	if exists(d.destination) {
+	if dumps.Exists(d.destination) {
 		return nil, fmt.Errorf("%s exists: choose another name", d.destination)
 	}
 	form := d.item.Row["form"]
@@ -72,7 +73,7 @@ func planKeptDump(_ context.Context, r *runner, args []string) (_ *plan, err err
 
 // findSalvager returns the path of valkey-check-aof, preferring the one beside this executable to one in PATH.
 func findSalvager() (string, error) {
-	if self, err := os.Executable(); err == nil && exists(filepath.Join(filepath.Dir(self), salvager)) {
+	if self, err := os.Executable(); err == nil && dumps.Exists(filepath.Join(filepath.Dir(self), salvager)) {
 		return filepath.Join(filepath.Dir(self), salvager), nil
 	}
 	name, err := exec.LookPath(salvager)
@@ -143,10 +144,10 @@ func (d *keptDump) read(ctx context.Context, file string, to io.Writer) error {
 func (d *keptDump) fetchPresent(ctx context.Context) error {
 	name := filepath.Join(d.scratch, "present.rdb")
 	d.sources = append([]string{name}, d.sources...)
-	if err := writeNew(name, func(to io.Writer) error { return d.files.fetch(ctx, d.item.primary, to) }); err != nil {
+	if err := writeNew(name, func(to io.Writer) error { return d.files.Fetch(ctx, d.item.primary, to) }); err != nil {
 		return err
 	}
-	_, err := d.files.verifyFile(ctx, name) // valkey-check-aof would silently accept a truncated dump.
+	_, err := d.files.VerifyFile(ctx, name) // valkey-check-aof would silently accept a truncated dump.
 	return err
 }
 
@@ -163,7 +164,7 @@ func (d *keptDump) salvage(ctx context.Context) error {
 }
 
 func (d *keptDump) install(ctx context.Context) (err error) {
-	if d.dump, err = d.files.verifyFile(ctx, d.made); err != nil {
+	if d.dump, err = d.files.VerifyFile(ctx, d.made); err != nil {
 		return fmt.Errorf("%w. On the server's machine, %s --dump FILE --salvage %s keeps what can be read", err, salvager,
 			d.item.Row["folder"])
 	}
@@ -172,7 +173,7 @@ func (d *keptDump) install(ctx context.Context) (err error) {
 		return err
 	}
 	defer f.Close()
-	if err := (&draft{File: f, name: d.destination}).install(); err != nil {
+	if err := (&dumps.Draft{File: f, Final: d.destination}).Install(); err != nil {
 		return err
 	}
 	d.dropScratch()

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"valkey/cli/dumps"
 	"valkey/cli/remote"
 	"valkey/cli/retry"
 	"valkey/cli/sentinels"
@@ -20,7 +21,7 @@ type source struct {
 	*remote.Node
 	// since is the primary's replication position when this source server was chosen. The dump must reach that position.
 	// It is zero if the primary was unavailable.
-	since streamPosition
+	since dumps.Position
 	// caveat says why the dump may lack acknowledged writes.
 	caveat string
 	// mayBeStale is set if a running primary may have writes that this server lacks, so that a better dump may be
@@ -70,7 +71,7 @@ func (f *fleet) currentSource(preferred *remote.Node, patient bool) (source, err
 	if err := f.checkPrimary(); err != nil {
 		return source{}, err
 	}
-	since := positionOf(f.primary)
+	since := dumps.PositionOf(f.primary)
 	if slices.Contains(f.replicas, preferred) && f.checkReplica(preferred) == nil {
 		return source{Node: preferred, since: since}, nil
 	}
@@ -119,17 +120,17 @@ func (s source) String() string {
 }
 
 // vouchesFor fails if the dump d lacks data that the server had when it was chosen.
-func (s source) vouchesFor(d *dump) error {
+func (s source) vouchesFor(d *dumps.Dump) error {
 	switch {
-	case s.since == streamPosition{} && d.Keys() == 0:
+	case s.since == dumps.Position{} && d.Keys() == 0:
 		return fmt.Errorf("%s has lost its data meanwhile", s.Node)
-	case s.since == streamPosition{}:
+	case s.since == dumps.Position{}:
 		return nil
 	case s.Info["role"] == "master" && s.Info["repl_backlog_active"] == "0":
 		// The primary had no backlog, so the SYNC itself began a new replication history. Positions cannot be compared.
 		return nil
 	}
-	return d.reaches(s.since)
+	return d.Reaches(s.since)
 }
 
 // fetchFromAny fetches a dump from the chosen source. If that is a replica and sends no bytes at all, as when its disk
@@ -137,7 +138,7 @@ func (s source) vouchesFor(d *dump) error {
 func (p *pick) fetchFromAny(ctx context.Context, to io.Writer) error {
 	for {
 		out := &tally{to: to}
-		err := p.files.fetch(ctx, p.source.Node, out)
+		err := p.files.Fetch(ctx, p.source.Node, out)
 		if err == nil || out.used || ctx.Err() != nil || p.source.Info["role"] == "master" {
 			return err
 		}
@@ -162,14 +163,14 @@ func (t *tally) Write(b []byte) (int, error) {
 
 // complete checks the dump that was fetched for a shard. If the server sent nothing at all, it first retries with
 // fetchFromAny.
-func (p *pick) complete(ctx context.Context, part *fetched) error {
-	if info, err := part.file.Stat(); part.err != nil && err == nil && info.Size() == 0 {
-		if part.err = p.fetchFromAny(ctx, part.file); part.err == nil {
-			part.err = p.files.checkInput(ctx, part.input)
+func (p *pick) complete(ctx context.Context, part *dumps.Fetched) error {
+	if info, err := part.File.Stat(); part.Err != nil && err == nil && info.Size() == 0 {
+		if part.Err = p.fetchFromAny(ctx, part.File); part.Err == nil {
+			part.Err = p.files.CheckInput(ctx, part.Input)
 		}
 	}
-	if part.err != nil {
-		return part.err
+	if part.Err != nil {
+		return part.Err
 	}
-	return p.source.vouchesFor(part.dump)
+	return p.source.vouchesFor(part.Dump)
 }

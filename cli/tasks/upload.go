@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"valkey/cli/client"
+	"valkey/cli/dumps"
 	"valkey/cli/preflight"
 	"valkey/cli/remote"
 	"valkey/cli/report"
@@ -31,7 +32,7 @@ type upload struct {
 	// fleet is the shard as it was when the upload began, and slots are those for which input was cut.
 	fleet *fleet
 	slots slot.Set
-	input *input
+	input *dumps.Input
 
 	// canStage is set if the primary supports LOADRDB STAGE.
 	canStage bool
@@ -43,7 +44,7 @@ type upload struct {
 	owner  *remote.Node
 	status sentinels.Row
 	// heldAt is the primary's replication position while the restore keeps clients from writing.
-	heldAt streamPosition
+	heldAt dumps.Position
 
 	// laggards lists the replicas that lacked the restored data at the last check.
 	laggards []laggard
@@ -63,7 +64,7 @@ func (u *upload) prepare() error {
 		return fmt.Errorf("%s has no LOADRDB, like Valkey's server and ours up to 0.3.0: upgrade it, or restore by hand",
 			primary)
 	}
-	fits, err := primary.Repeatable("LOADRDB", "FITS", strconv.FormatInt(u.input.memory(), 10))
+	fits, err := primary.Repeatable("LOADRDB", "FITS", strconv.FormatInt(u.input.Memory(), 10))
 	u.canStage = err == nil
 	u.staged = u.opts.inPlace || u.canStage && fits.Int == 0
 	switch {
@@ -202,7 +203,7 @@ func (u *upload) transfer(ctx context.Context) error {
 	if _, err := u.owner.Do("LOADRDB", step, strconv.FormatInt(u.input.Bytes, 10)); err != nil {
 		return err
 	}
-	from := u.ui.Meter(ctx, whole(u.input.file), "sent")
+	from := u.ui.Meter(ctx, dumps.Whole(u.input.File), "sent")
 	part := make([]byte, partBytes)
 	for left := u.input.Bytes; left > 0; left -= int64(len(part)) {
 		part = part[:min(left, partBytes)]
@@ -233,7 +234,7 @@ func (u *upload) holdWrites(context.Context) error {
 		return err
 	}
 	err := u.fleet.primary.Refresh()
-	u.heldAt = positionOf(u.fleet.primary)
+	u.heldAt = dumps.PositionOf(u.fleet.primary)
 	return err
 }
 

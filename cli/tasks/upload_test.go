@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"valkey/cli/dumps"
 	"valkey/cli/remote"
 	"valkey/store/rdb/rdbcheck"
 )
@@ -26,7 +27,7 @@ func TestRestoreNeedsRoomOnEveryDisk(t *testing.T) {
 		})
 		u := &upload{runner: quietRunner(t), fleet: &fleet{primary: server}}
 		u.opts.inPlace = c.staged
-		u.input = &input{dump: &dump{Report: &rdbcheck.Report{}}}
+		u.input = &dumps.Input{Dump: &dumps.Dump{Report: &rdbcheck.Report{}}}
 		u.input.Bytes = 1000
 		if err := u.prepare(); (err != nil) != c.refused {
 			t.Errorf("%+v: %v", c, err)
@@ -41,7 +42,7 @@ func TestRestoreAsksBeforeItLoadsInPlace(t *testing.T) {
 			"LOADRDB BEGIN": "-ERR [no-room-beside]", "LOADRDB STAGE": "-ERR the file is staged",
 		})
 		u := &upload{runner: quietRunner(t), fleet: &fleet{primary: primary}, canStage: true}
-		u.input = &input{dump: &dump{Report: &rdbcheck.Report{}}}
+		u.input = &dumps.Input{Dump: &dumps.Dump{Report: &rdbcheck.Report{}}}
 		u.ui.Yes = consent
 		err := u.load(t.Context())
 		u.end()
@@ -76,7 +77,7 @@ func committedUpload(t *testing.T, neededReplicas string, replicas ...*remote.No
 		"CONFIG GET min": "*2\r\n+min-slaves-to-write\r\n+" + neededReplicas,
 	})
 	u := &upload{runner: quietRunner(t), fleet: &fleet{primary: primary, replicas: replicas}}
-	u.input = &input{dump: &dump{Report: &rdbcheck.Report{}}}
+	u.input = &dumps.Input{Dump: &dumps.Dump{Report: &rdbcheck.Report{}}}
 	u.input.Bytes = 1000
 	u.wait.timeout = time.Hour
 	u.status = map[string]string{"replid": "new"}
@@ -111,7 +112,7 @@ func TestRestoreFallsBackOnlyWithoutLoss(t *testing.T) {
 	} {
 		short := map[string]string{"LOADRDB": ":999"}
 		u := committedUpload(t, c.needed, fakeServer(t, former, short), fakeServer(t, c.second, short))
-		u.heldAt = streamPosition{"old", 7}
+		u.heldAt = dumps.Position{ID: "old", Offset: 7}
 		u.findLaggards()
 		if c.held {
 			u.owner = fakeServer(t, "", nil)

@@ -290,13 +290,18 @@ var rooms = []room{
 	{path: "cli/upgradecheck", floor: 4, may: []string{
 		"cli/options", "cli/remote", "cli/sentinels", "configs", "frontend/resp", "internal/upgrade", "internal/vfs",
 	}},
+	{path: "cli/dumps", floor: 4, may: []string{
+		"cli/client", "cli/manual", "cli/remote", "cli/report", "cli/sentinels", "store/...", "internal/vfs",
+		"internal/datafile",
+	}},
 	{path: "cli/clusters", floor: 4, may: []string{
 		"cli/client", "cli/options", "cli/reply", "cli/clusternodes", "frontend/resp", "internal/vfs", "internal/datafile",
+		"cli/dumps",
 	}},
 	{path: "cli/tasks", floor: 4, may: []string{
 		"cli/preflight",
 		"cli/sentinels", "cli/client", "cli/options", "cli/manual", "cli/reply", "frontend/resp", "internal/vfs",
-		"store/...", "internal/datafile", "cli/upgradecheck",
+		"store/...", "internal/datafile", "cli/upgradecheck", "cli/dumps",
 		"cli/clusternodes", "cli/remote", "cli/report", "cli/retry",
 	}},
 	{path: "cli/...", floor: 5, never: slices.Concat(controlPlane, dataPlane)},

@@ -1,4 +1,4 @@
-package tasks
+package dumps
 
 import (
 	"bytes"
@@ -11,23 +11,11 @@ import (
 	"testing"
 
 	"github.com/klauspost/compress/zstd"
+
+	"valkey/cli/report"
 )
 
 const oneKey = "REDIS0009\xfe\x00\x00\x01k\x01v\xff\x00\x00\x00\x00\x00\x00\x00\x00"
-
-func quietRunner(t *testing.T) *runner {
-	t.Helper()
-	r := newRunner(Shell{Out: io.Discard}, settings{})
-	t.Cleanup(r.close)
-	return r
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 func TestPackedInputIsReadWholeOrRefused(t *testing.T) {
 	var gzipped bytes.Buffer
@@ -44,14 +32,14 @@ func TestPackedInputIsReadWholeOrRefused(t *testing.T) {
 	} {
 		for n := range len(data) + 1 {
 			must(t, os.WriteFile(file, data[:n], 0o600))
-			for _, name := range []string{file, standardStream} {
-				r := quietRunner(t)
-				r.ui.In = bytes.NewReader(data[:n])
-				in, err := r.files.openInput(t.Context(), name, scratch)
+			for _, name := range []string{file, StandardStream} {
+				files := quietWorkspace(t)
+				files.ui.In = bytes.NewReader(data[:n])
+				in, err := files.OpenInput(t.Context(), name, scratch)
 				if (err == nil) != (n == len(data)) || err == nil && in.Keys() != 1 {
 					t.Errorf("%d of %d bytes of %s from %s: %v", n, len(data), format, name, err)
 				}
-				r.close()
+				files.Close()
 			}
 		}
 	}
@@ -66,9 +54,9 @@ func TestLongWindowIsRefusedWithAdvice(t *testing.T) {
 	const magic, windowLogMin = "\x28\xb5\x2f\xfd", 10
 	lastRawBlock := string([]byte{byte(len(oneKey)<<3 | 1), 0, 0}) + oneKey
 	for windowLog, accepted := range map[byte]bool{27: true, 30: false, 31: false} {
-		r := quietRunner(t)
-		r.ui.In = strings.NewReader(magic + string([]byte{0, (windowLog - windowLogMin) << 3}) + lastRawBlock)
-		_, err := r.files.openInput(t.Context(), standardStream, t.TempDir())
+		files := quietWorkspace(t)
+		files.ui.In = strings.NewReader(magic + string([]byte{0, (windowLog - windowLogMin) << 3}) + lastRawBlock)
+		_, err := files.OpenInput(t.Context(), StandardStream, t.TempDir())
 		if (err == nil) != accepted || err != nil && !strings.Contains(err.Error(), "zstd -dc --long=31") {
 			t.Errorf("--long=%d: %v", windowLog, err)
 		}
@@ -86,9 +74,23 @@ func TestRestoreRefusesAnAppendOnlyFile(t *testing.T) {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		_, err := quietRunner(t).files.openInput(t.Context(), file, t.TempDir())
+		_, err := quietWorkspace(t).OpenInput(t.Context(), file, t.TempDir())
 		if (err != nil) != refused || refused && !strings.Contains(err.Error(), "append-only") {
 			t.Errorf("%q: %v", text, err)
 		}
+	}
+}
+
+func quietWorkspace(t *testing.T) *Workspace {
+	t.Helper()
+	w := NewWorkspace(report.NewConsole(io.Discard), 0)
+	t.Cleanup(w.Close)
+	return w
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
 	}
 }

@@ -1,4 +1,4 @@
-package tasks
+package dumps
 
 import (
 	"errors"
@@ -25,37 +25,37 @@ func TestMergeGoesByTheMapsInTheDumps(t *testing.T) {
 		{gave, waits, nil},
 		{keeps, took, nil},
 	} {
-		r, folder := quietRunner(t), t.TempDir()
-		part := func(mark byte, runs string, keys ...string) fetched {
+		files, folder := quietWorkspace(t), t.TempDir()
+		part := func(mark byte, runs string, keys ...string) Fetched {
 			var head rdb.Draft
 			head.Aux(rdb.AuxSlotMap, "1 s "+runs)
 			name := filepath.Join(folder, keys[0])
 			writeShardDump(t, name, envelope.None, mark, &head, keys...)
-			in, err := r.files.openInput(t.Context(), name, folder)
+			in, err := files.OpenInput(t.Context(), name, folder)
 			must(t, err)
-			return fetched{input: in}
+			return Fetched{Input: in}
 		}
 		file, err := os.Create(filepath.Join(folder, "merged"))
 		must(t, err)
 		defer file.Close()
-		err = r.files.merge(t.Context(), []fetched{part(1, c.low, "b", "c"), part(2, c.high, "a", "c")}, file)
+		err = files.merge(t.Context(), []Fetched{part(1, c.low, "b", "c"), part(2, c.high, "a", "c")}, file)
 		if c.want == nil {
-			if !errors.Is(err, errMoved) {
+			if !errors.Is(err, ErrMoved) {
 				t.Errorf("%s beside %s: %v", c.low, c.high, err)
 			}
 			continue
 		}
 		must(t, err)
-		merged, got := &input{file: file}, map[string]byte{}
-		must(t, r.files.checkInput(t.Context(), merged))
-		must(t, (&clusterBackup{files: r.files}).walk(t.Context(), &shardDump{input: merged}, func(it *rdb.Item) error {
+		merged, got := &Input{File: file}, map[string]byte{}
+		must(t, files.CheckInput(t.Context(), merged))
+		must(t, (&Backup{files: files}).walk(t.Context(), &Part{Input: merged}, func(it *rdb.Item) error {
 			if it.Kind == rdb.ItemKey {
 				got[string(it.Key)] += byte(it.ExpireAt)
 			}
 			return nil
 		}))
-		if !maps.Equal(got, c.want) || merged.Functions() != 1 || merged.head[rdb.AuxSlotMap] != "" {
-			t.Errorf("%s beside %s: %v, %d libraries, the head %v", c.low, c.high, got, merged.Functions(), merged.head)
+		if !maps.Equal(got, c.want) || merged.Functions() != 1 || merged.Head[rdb.AuxSlotMap] != "" {
+			t.Errorf("%s beside %s: %v, %d libraries, the head %v", c.low, c.high, got, merged.Functions(), merged.Head)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package tasks
+package dumps
 
 import (
 	"errors"
@@ -12,26 +12,27 @@ import (
 	"valkey/internal/vfs"
 )
 
-// draft is a temporary file that install renames to its final name, so that the file appears complete or not at all.
-type draft struct {
+// Draft is a temporary file that install renames to its final name, so that the file appears complete or not at all.
+type Draft struct {
 	*os.File
-	// name is the final name.
-	name      string
-	installed bool
+	// Final is the final name.
+	Final     string
+	Installed bool
 }
 
-// checkDestination checks that a dump can be written to name, and returns name with symbolic links resolved.
-func checkDestination(name string) (string, error) {
+// CheckDestination checks that a dump can be written to name, and returns name with symbolic links resolved.
+func CheckDestination(name string) (string, error) {
 	if target, err := filepath.EvalSymlinks(name); err == nil {
 		name = target
 	}
 	if info, err := os.Stat(name); name == "" || name == "-" || err == nil && !info.Mode().IsRegular() {
 		return "", fmt.Errorf("%q is not the name of a regular file", name)
 	}
-	return name, checkWritable(filepath.Dir(name))
+	return name, CheckWritable(filepath.Dir(name))
 }
 
-func checkWritable(folder string) error {
+// CheckWritable fails unless this process may create files in folder.
+func CheckWritable(folder string) error {
 	const mayWrite = 2 // W_OK
 	if err := syscall.Access(folder, mayWrite); err != nil {
 		return fmt.Errorf("cannot write to the folder %s: %w", folder, err)
@@ -39,14 +40,15 @@ func checkWritable(folder string) error {
 	return nil
 }
 
-func exists(name string) bool {
+// Exists reports whether name is taken, even by a dangling link.
+func Exists(name string) bool {
 	_, err := os.Lstat(name)
 	return err == nil
 }
 
-// newDraft creates and locks the temporary file for name. The temporary name is always the same, so that each run
+// NewDraft creates and locks the temporary file for name. The temporary name is always the same, so that each run
 // removes what a killed one has left.
-func newDraft(name string) (*draft, error) {
+func NewDraft(name string) (*Draft, error) {
 	temp := name + ".partial"
 	if left, err := os.OpenFile(temp, os.O_RDONLY|syscall.O_NONBLOCK, 0); err == nil {
 		defer left.Close()
@@ -62,18 +64,18 @@ func newDraft(name string) (*draft, error) {
 		return nil, err
 	}
 	_ = syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) // Without flock, install still detects another writer.
-	return &draft{File: f, name: name}, nil
+	return &Draft{File: f, Final: name}, nil
 }
 
 // ours reports whether the temporary name still refers to this draft's file, rather than to another process's.
-func (d *draft) ours() bool {
+func (d *Draft) ours() bool {
 	open, err := d.Stat()
 	named, nameErr := os.Stat(d.Name())
 	return err == nil && nameErr == nil && os.SameFile(open, named)
 }
 
-// drop closes the draft, and removes its file unless it was installed. d may be nil.
-func (d *draft) drop() {
+// Drop closes the draft, and removes its file unless it was installed. d may be nil.
+func (d *Draft) Drop() {
 	if d == nil {
 		return
 	}
@@ -83,19 +85,19 @@ func (d *draft) drop() {
 	_ = d.Close() // The data is already synced, or unwanted.
 }
 
-// install fsyncs the file, renames it to its final name, and fsyncs the folder.
-func (d *draft) install() error {
+// Install fsyncs the file, renames it to its final name, and fsyncs the folder.
+func (d *Draft) Install() error {
 	if err := d.Sync(); err != nil {
 		return err
 	}
 	if !d.ours() {
 		return fmt.Errorf("another process has replaced %s", d.Name())
 	}
-	if err := datafile.Rename(vfs.OS{}, d.Name(), d.name, datafile.Ordered); err != nil {
+	if err := datafile.Rename(vfs.OS{}, d.Name(), d.Final, datafile.Ordered); err != nil {
 		return err
 	}
-	d.installed = true
-	folder, err := os.Open(filepath.Dir(d.name))
+	d.Installed = true
+	folder, err := os.Open(filepath.Dir(d.Final))
 	if err != nil {
 		return err
 	}

@@ -1,4 +1,4 @@
-package tasks
+package dumps
 
 import (
 	"fmt"
@@ -33,13 +33,13 @@ func writeShardDump(t *testing.T, name string, codec envelope.Codec, mark byte, 
 func TestRecutTakesEachKeyOnce(t *testing.T) {
 	// The slots are 3300 for b, 7365 for c, 11298 for d, and 15495 for a. b was migrating, and c was being copied.
 	folder := filepath.Join(t.TempDir(), "backup")
-	layout := []savedNode{{Name: "low", Slots: [][2]int{{0, 8191}}}, {Name: "high", Slots: [][2]int{{8192, 16383}}}}
-	must(t, writeLayout(folder, layout))
+	layout := []SavedNode{{Name: "low", Slots: [][2]int{{0, 8191}}}, {Name: "high", Slots: [][2]int{{8192, 16383}}}}
+	must(t, WriteLayout(folder, layout))
 	var importing rdb.Draft
 	importing.SlotImport(rdb.SlotImport{Name: strings.Repeat("1", 40), Ranges: []slot.Range{{First: 7365, Last: 7365}}})
-	writeShardDump(t, layout[0].file(folder, "valkey"), envelope.LZ4, 1, &rdb.Draft{}, "b", "c")
-	writeShardDump(t, layout[1].file(folder, "redis"), envelope.None, 2, &importing, "a", "b", "c", "{c}deleted", "d")
-	b, err := quietRunner(t).files.openClusterBackup(t.Context(), folder, folder)
+	writeShardDump(t, layout[0].File(folder, "valkey"), envelope.LZ4, 1, &rdb.Draft{}, "b", "c")
+	writeShardDump(t, layout[1].File(folder, "redis"), envelope.None, 2, &importing, "a", "b", "c", "{c}deleted", "d")
+	b, err := quietWorkspace(t).openFolder(t.Context(), folder, folder)
 	must(t, err)
 	for slots, want := range map[slot.Range]map[string]byte{
 		{First: 0, Last: 16383}:    {"a": 2, "b": 2, "c": 1, "d": 2},
@@ -51,7 +51,7 @@ func TestRecutTakesEachKeyOnce(t *testing.T) {
 		in, err := b.inputFor(t.Context(), slot.SetOf(slots))
 		must(t, err)
 		got := map[string]byte{}
-		must(t, b.walk(t.Context(), &shardDump{input: in}, func(it *rdb.Item) error {
+		must(t, b.walk(t.Context(), &Part{Input: in}, func(it *rdb.Item) error {
 			if it.Kind == rdb.ItemKey && it.DB == 3 {
 				got[string(it.Key)] += byte(it.ExpireAt)
 			}

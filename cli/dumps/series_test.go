@@ -1,4 +1,4 @@
-package tasks
+package dumps
 
 import (
 	"os"
@@ -18,16 +18,16 @@ func TestPruneDeletesOnlyOlderFilesOfItsSeries(t *testing.T) {
 	for name := range stays {
 		must(t, os.WriteFile(filepath.Join(folder, name), nil, 0o600))
 	}
-	s, err := newSeries(folder+"/", "a/b")
+	s, err := NewSeries(folder+"/", "a/b")
 	must(t, err)
-	must(t, s.prune(2, filepath.Join(folder, written)))
+	must(t, s.Prune(2, filepath.Join(folder, written)))
 	for name, want := range stays {
-		if got := exists(filepath.Join(folder, name)); got != want {
+		if got := Exists(filepath.Join(folder, name)); got != want {
 			t.Errorf("%s exists: %t", name, got)
 		}
 	}
 	for _, bad := range []string{"", "-", filepath.Join(folder, written), filepath.Join(folder, "not", "mounted")} {
-		if _, err := newSeries(bad, "m"); err == nil {
+		if _, err := NewSeries(bad, "m"); err == nil {
 			t.Errorf("%q is taken for a folder", bad)
 		}
 	}
@@ -38,14 +38,14 @@ func TestDraftsOfOneFileExcludeEachOther(t *testing.T) {
 	if err := os.WriteFile(name+".partial", []byte("of a killed run"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	d, err := newDraft(name)
+	d, err := NewDraft(name)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := newDraft(name); err == nil {
+	if _, err := NewDraft(name); err == nil {
 		t.Error("a second draft takes the place of the first")
 	}
-	d.drop()
+	d.Drop()
 	if left, _ := filepath.Glob(name + "*"); len(left) > 0 {
 		t.Errorf("%v is left", left)
 	}

@@ -1,4 +1,4 @@
-package tasks
+package dumps
 
 import (
 	"bufio"
@@ -15,53 +15,54 @@ import (
 	"valkey/store/rdb"
 )
 
-// standardStream is the file name that means standard input or output.
-const standardStream = "-"
+// StandardStream is the file name that means standard input or output.
+const StandardStream = "-"
 
 // headBytes is how many leading bytes of a file suffice to identify its format.
 const headBytes = 16
 
-// input is a verified dump that is to be restored. Its file stays open until the task ends, so that the bytes that were
+// Input is a verified dump that is to be restored. Its file stays open until the task ends, so that the bytes that were
 // checked are the ones that are sent.
-type input struct {
-	*dump
-	name string
-	file *os.File
+type Input struct {
+	*Dump
+	Name string
+	File *os.File
 }
 
-// openInput opens and verifies the dump name. A pipe or a compressed file is first copied to a scratch file in folder.
-func (w *workspace) openInput(ctx context.Context, name, folder string) (in *input, err error) {
-	in = &input{name: name}
-	if name != standardStream {
-		in.file, err = w.openPlain(ctx, name, folder)
+// OpenInput opens and verifies the dump name. A pipe or a compressed file is first copied to a scratch file in folder.
+func (w *Workspace) OpenInput(ctx context.Context, name, folder string) (in *Input, err error) {
+	in = &Input{Name: name}
+	if name != StandardStream {
+		in.File, err = w.openPlain(ctx, name, folder)
 	} else {
-		in.name = "standard input"
-		in.file, err = w.unpack(ctx, in.name, w.ui.In, folder)
+		in.Name = "standard input"
+		in.File, err = w.unpack(ctx, in.Name, w.ui.In, folder)
 	}
 	if err != nil {
 		return nil, err
 	}
-	return in, w.checkInput(ctx, in)
+	return in, w.CheckInput(ctx, in)
 }
 
-func (w *workspace) checkInput(ctx context.Context, in *input) (err error) {
-	if commandsAt(in.file, 0) {
-		return errAppendOnly(in.name)
+// CheckInput verifies in.File, and sets in.Dump. It fails unless the servers could load the file.
+func (w *Workspace) CheckInput(ctx context.Context, in *Input) (err error) {
+	if commandsAt(in.File, 0) {
+		return errAppendOnly(in.Name)
 	}
-	switch in.dump, err = w.verify(ctx, in.name, in.file); {
+	switch in.Dump, err = w.Verify(ctx, in.Name, in.File); {
 	case err != nil:
 		return err
 	case !in.Loads():
-		return fmt.Errorf("%s holds values that the servers cannot load: valkey-check-rdb lists them", in.name)
+		return fmt.Errorf("%s holds values that the servers cannot load: valkey-check-rdb lists them", in.Name)
 	case in.Commands > 0:
-		return fmt.Errorf("%s: %w", in.name, rdb.ErrCommands)
-	case commandsAt(in.file, in.Bytes):
-		return errAppendOnly(in.name)
+		return fmt.Errorf("%s: %w", in.Name, rdb.ErrCommands)
+	case commandsAt(in.File, in.Bytes):
+		return errAppendOnly(in.Name)
 	}
 	return nil
 }
 
-func (w *workspace) openPlain(ctx context.Context, name, folder string) (*os.File, error) {
+func (w *Workspace) openPlain(ctx context.Context, name, folder string) (*os.File, error) {
 	f, err := os.Open(name)
 	if err != nil {
 		return nil, err
@@ -74,7 +75,7 @@ func (w *workspace) openPlain(ctx context.Context, name, folder string) (*os.Fil
 		return nil, err
 	case info.IsDir():
 		return nil, fmt.Errorf("%s is a folder: name one of its backups, or a folder of --cluster backup, which has "+
-			"a %s; %s makes a dump of an AOF folder", name, layoutFile, dumpOfLog)
+			"a %s; %s makes a dump of an AOF folder", name, LayoutFile, dumpOfLog)
 	case info.Mode().IsRegular() && !isGzip(head) && !isZstd(head):
 		return f, nil
 	}
@@ -86,8 +87,8 @@ func isGzip(head []byte) bool { return bytes.HasPrefix(head, []byte{0x1f, 0x8b})
 func isZstd(head []byte) bool { return new(zstd.Header).Decode(head) == nil }
 
 // unpack copies a stream to a scratch file, without its gzip or zstd compression.
-func (w *workspace) unpack(ctx context.Context, name string, from io.Reader, folder string) (*os.File, error) {
-	f, err := w.scratchFile(folder)
+func (w *Workspace) unpack(ctx context.Context, name string, from io.Reader, folder string) (*os.File, error) {
+	f, err := w.ScratchFile(folder)
 	if err != nil {
 		return nil, err
 	}
