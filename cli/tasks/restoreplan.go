@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"valkey/cli/dumps"
+	"valkey/cli/keyrestore"
 	"valkey/cli/remote"
 	"valkey/cli/report"
 	"valkey/internal/slot"
@@ -30,7 +31,7 @@ func planRestore(ctx context.Context, r *runner, args []string) (_ *plan, err er
 		return nil, err
 	}
 	if b.Parts[0].Partial {
-		return nil, errPartial(b.Name)
+		return nil, keyrestore.ErrPartial(b.Name)
 	}
 	if s.restoreTarget, err = findRestoreTarget(ctx, r); err != nil {
 		return nil, err

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strconv"
 	"strings"
 	"time"
 
@@ -186,13 +185,4 @@ func (p *plan) checkWrites(shards []*shard) error {
 }
 
 // probeKeyIn returns a variant of probeKey that hashes to one of slots, which must not be empty.
-func probeKeyIn(slots *slot.Set) string { return keyIn(slots, probeKey) }
-
-// keyIn returns a key that begins with prefix and hashes to one of slots, which must not be empty.
-func keyIn(slots *slot.Set, prefix string) string {
-	key := prefix
-	for i := 0; !slots.Has(slot.Of([]byte(key))); i++ {
-		key = prefix + strconv.Itoa(i)
-	}
-	return key
-}
+func probeKeyIn(slots *slot.Set) string { return slots.Key(probeKey) }

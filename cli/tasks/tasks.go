@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"valkey/cli/client"
+	"valkey/cli/keyrestore"
 	"valkey/cli/manual"
 	"valkey/cli/options"
 	"valkey/cli/sentinels"
@@ -107,7 +108,7 @@ type settings struct {
 
 	saveTo, user, passwordFile, sentinelPasswordFile, command, skip string
 
-	selection                 selection
+	selection                 keyrestore.Selection
 	deleteExtra, fromSetAside bool
 
 	serverList, founder string

@@ -132,3 +132,12 @@ func (s *Set) Without(other *Set) *Set {
 	}
 	return &rest
 }
+
+// Key returns a key that begins with prefix and hashes to a slot of s, which must not be empty.
+func (s *Set) Key(prefix string) string {
+	key := prefix
+	for i := 0; !s.Has(Of([]byte(key))); i++ {
+		key = prefix + strconv.Itoa(i)
+	}
+	return key
+}

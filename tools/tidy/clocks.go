@@ -33,7 +33,7 @@ var wallUsers = []string{
 	"server/cluster/core/bus.go", "server/cluster/core/membership.go", "server/cluster/core/persist.go",
 	"server/commands/search/change.go", "server/commands/search/merge.go", "quorum/core/consensus.go",
 	"server/cluster/nodesfile/", "sentinel/ledger/", "cli/dumps/dump.go", "server/aof/reach.go",
-	"server/persist/newerdump.go", "server/persist/replaced.go", "server/persist/storage.go", "cli/tasks/keysource.go",
+	"server/persist/newerdump.go", "server/persist/replaced.go", "server/persist/storage.go", "cli/tasks/keyrestore.go",
 	// Certificates.
 	"frontend/certs/", "server/certificates.go", "server/commands/info/tls.go",
 	// A random seed.

@@ -294,6 +294,9 @@ var rooms = []room{
 		"cli/client", "cli/manual", "cli/remote", "cli/report", "cli/sentinels", "store/...", "internal/vfs",
 		"internal/datafile",
 	}},
+	{path: "cli/keyrestore", floor: 4, may: []string{
+		"cli/dumps", "cli/remote", "cli/report", "cli/sentinels", "frontend/resp", "store/...",
+	}},
 	{path: "cli/clusters", floor: 4, may: []string{
 		"cli/client", "cli/options", "cli/reply", "cli/clusternodes", "frontend/resp", "internal/vfs", "internal/datafile",
 		"cli/dumps",
@@ -301,7 +304,7 @@ var rooms = []room{
 	{path: "cli/tasks", floor: 4, may: []string{
 		"cli/preflight",
 		"cli/sentinels", "cli/client", "cli/options", "cli/manual", "cli/reply", "frontend/resp", "internal/vfs",
-		"store/...", "internal/datafile", "cli/upgradecheck", "cli/dumps",
+		"store/...", "internal/datafile", "cli/upgradecheck", "cli/dumps", "cli/keyrestore",
 		"cli/clusternodes", "cli/remote", "cli/report", "cli/retry",
 	}},
 	{path: "cli/...", floor: 5, never: slices.Concat(controlPlane, dataPlane)},

@@ -1,4 +1,4 @@
-package tasks
+package keyrestore
 
 import (
 	"encoding/binary"
@@ -8,7 +8,7 @@ import (
 	"slices"
 )
 
-// keyBatch holds changes in one database of one primary, whose index in keyRestore.targets is target.
+// keyBatch holds changes in one database of one primary, whose index in job.targets is target.
 type keyBatch struct {
 	target, db int
 	changes    []keyChange

@@ -1,4 +1,4 @@
-package tasks
+package keyrestore
 
 import (
 	"bytes"
@@ -19,7 +19,7 @@ const auxWithdrawn = "withdrawn-key"
 // savedKeys is the dump of the values that a restore of some keys replaces. It appears with its first key, and is
 // complete at every moment from then on.
 type savedKeys struct {
-	*runner
+	ui *report.Console
 	// name is "" with --no-save.
 	name string
 	// began is the Unix time of the task's start. Like the time of any dump, it is by a server's clock.
@@ -115,12 +115,12 @@ func (s *savedKeys) finish(kinds *store.Kinds) error {
 	return clean.file.Install()
 }
 
-// where returns a sentence that names the dump, with a leading space, or "" if nothing was saved.
-func (s *savedKeys) where() string {
-	if s.file == nil || !s.file.Installed {
+// WhereSaved returns a sentence that names the dump of replaced values, with a leading space, or "" if there is none.
+func (j *Job) WhereSaved() string {
+	if j.former.file == nil || !j.former.file.Installed {
 		return ""
 	}
-	return " The replaced values are in " + s.name + "."
+	return " The replaced values are in " + j.former.name + "."
 }
 
 // extract is like rdb.Extract, but delivers only keys. From a partial dump it omits those that were withdrawn, and

@@ -1,4 +1,4 @@
-package tasks
+package keyrestore
 
 import (
 	"cmp"
@@ -122,7 +122,7 @@ func (t *keyTarget) receiveOld(c *keyChange) error {
 
 // swap makes changes, and counts them in done. With checks, it leaves out and returns those whose keys no longer have
 // their old values.
-func (t *keyTarget) swap(changes []keyChange, checks bool, done *keyCounts) (missed []keyChange, err error) {
+func (t *keyTarget) swap(changes []keyChange, checks bool, done *Counts) (missed []keyChange, err error) {
 	report := func(c *keyChange, made bool) {
 		if made {
 			done.count(c)
@@ -205,7 +205,7 @@ func (t *keyTarget) swapLarge(c *keyChange, checks bool) (made bool, err error) 
 	key, n := string(c.key), slot.Of(c.key)
 	staging := stagingKey
 	if t.HasSlots() {
-		staging = keyIn(slot.SetOf(slot.Range{First: n, Last: n}), stagingKey)
+		staging = slot.SetOf(slot.Range{First: n, Last: n}).Key(stagingKey)
 	}
 	if checks {
 		if unchanged, err := t.watch(c); !unchanged {

@@ -1,4 +1,4 @@
-package tasks
+package keyrestore
 
 import (
 	"bytes"
@@ -9,6 +9,7 @@ import (
 	"math"
 	"slices"
 
+	"valkey/cli/dumps"
 	"valkey/cli/report"
 	"valkey/internal/slot"
 	"valkey/store"
@@ -17,7 +18,7 @@ import (
 
 // comparison finds out what a restore of some keys has to change.
 type comparison struct {
-	*keyRestore
+	*Job
 	strings rdb.PayloadReader
 	// queues has an entry for each target.
 	queues []keyQueue
@@ -37,35 +38,35 @@ type keyQueue struct {
 	growth growth
 }
 
-// compare opens the dump name, counts the changes, and writes them to k.batches. It fails if a primary cannot take
-// them.
-func (k *keyRestore) compare(ctx context.Context, name string) (err error) {
+// Compare finds the changes, and counts them in j.Planned. It calls open for the backup, while it may already scan the
+// primaries. It fails if a primary cannot take them.
+func (j *Job) Compare(ctx context.Context, open func() (*dumps.Backup, error)) (err error) {
 	c := &comparison{
-		keyRestore: k, queues: make([]keyQueue, len(k.targets)), listed: map[uint64]struct{}{}, seed: maphash.MakeSeed(),
+		Job: j, queues: make([]keyQueue, len(j.targets)), listed: map[uint64]struct{}{}, seed: maphash.MakeSeed(),
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var census *keyCensus
-	if k.opts.dryRun && !k.opts.deleteExtra { // Counting scans all keys of the primaries, however few are restored.
-		census = k.beginCensus(ctx)
+	if j.opts.DryRun && !j.opts.DeleteExtra { // Counting scans all keys of the primaries, however few are restored.
+		census = j.beginCensus(ctx)
 	}
-	if k.source, err = k.openSource(ctx, name); err != nil {
+	if j.Source, err = j.openSource(ctx, open); err != nil {
 		return err
 	}
-	if k.batches.file, err = k.files.ScratchFile(k.scratch); err != nil {
+	if j.batches.file, err = j.files.ScratchFile(j.opts.Scratch); err != nil {
 		return err
 	}
-	if err := k.eachSelected(ctx, c.take); err != nil {
+	if err := j.eachSelected(ctx, c.take); err != nil {
 		return err
 	}
-	if c.found == 0 && k.scope.alone {
-		return fmt.Errorf("%s has none of %s in the slots of that shard", k.source.Name, k.opts.selection)
+	if c.found == 0 && j.opts.OneShard {
+		return fmt.Errorf("%s has none of %s in the slots of that shard", j.Source.Name, j.opts.Selection)
 	}
 	if c.found == 0 {
-		return fmt.Errorf("%s has none of %s", k.source.Name, k.opts.selection)
+		return fmt.Errorf("%s has none of %s", j.Source.Name, j.opts.Selection)
 	}
-	for i, t := range k.targets {
-		if k.opts.deleteExtra {
+	for i, t := range j.targets {
+		if j.opts.DeleteExtra {
 			if err := c.queueExtra(ctx, i); err != nil {
 				return err
 			}
@@ -77,8 +78,8 @@ func (k *keyRestore) compare(ctx context.Context, name string) (err error) {
 	if census == nil {
 		return nil
 	}
-	present, err := census.count(&k.source.Owned)
-	k.extra += max(present-c.shared, 0)
+	present, err := census.count(&j.Source.Owned)
+	j.extra += max(present-c.shared, 0)
 	return err
 }
 
@@ -86,7 +87,7 @@ func (k *keyRestore) compare(ctx context.Context, name string) (err error) {
 func (c *comparison) take(it *rdb.Item) error {
 	n := slot.Of(it.Key)
 	i := slices.IndexFunc(c.targets, func(t *keyTarget) bool { return t.slots.Has(n) })
-	if i < 0 && c.scope.alone {
+	if i < 0 && c.opts.OneShard {
 		return nil
 	}
 	c.found++
@@ -109,7 +110,7 @@ func (c *comparison) take(it *rdb.Item) error {
 func (c *comparison) hash(db int, key []byte) uint64 { return maphash.Bytes(c.seed, key) + uint64(db) }
 
 func (c *comparison) queue(target, db int, change keyChange) error {
-	if c.opts.deleteExtra {
+	if c.opts.DeleteExtra {
 		c.listed[c.hash(db, change.key)] = struct{}{}
 	}
 	q := &c.queues[target]
@@ -154,7 +155,7 @@ func (c *comparison) flush(target int) error {
 func (c *comparison) record(target int, changes []keyChange) (err error) {
 	for i := range changes {
 		change := &changes[i]
-		if !change.wanted.exists() && change.old.exists() && !c.opts.deleteExtra { // The source lists the key as deleted.
+		if !change.wanted.exists() && change.old.exists() && !c.opts.DeleteExtra { // The source lists the key as deleted.
 			c.extra++
 			change.old = keyValue{}
 		}
@@ -162,7 +163,7 @@ func (c *comparison) record(target int, changes []keyChange) (err error) {
 			c.shared++
 		}
 		if change.differs() {
-			c.planned.count(change)
+			c.Planned.count(change)
 			if change.old.exists() {
 				c.targets[target].losesValues = true
 			}
@@ -178,7 +179,7 @@ func (c *comparison) record(target int, changes []keyChange) (err error) {
 	}
 	q := &c.queues[target]
 	q.growth.add(changes)
-	if c.opts.dryRun {
+	if c.opts.DryRun {
 		return nil
 	}
 	return c.batches.push(keyBatch{target, q.db, changes})
@@ -231,7 +232,7 @@ func (c *comparison) buildInPieces(db *store.DB, key []byte, v keyValue) (e stor
 	return e, nil
 }
 
-// losesValues reports whether a planned change overwrites or deletes a key on the primary of slots.
-func (k *keyRestore) losesValues(slots *slot.Set) bool {
-	return slices.ContainsFunc(k.targets, func(t *keyTarget) bool { return t.losesValues && t.slots == *slots })
+// LosesValues reports whether a planned change overwrites or deletes a key on the primary of slots.
+func (j *Job) LosesValues(slots *slot.Set) bool {
+	return slices.ContainsFunc(j.targets, func(t *keyTarget) bool { return t.losesValues && t.slots == *slots })
 }

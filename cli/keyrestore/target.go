@@ -1,8 +1,7 @@
-package tasks
+package keyrestore
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"math"
 	"strconv"
@@ -26,32 +25,13 @@ type keyTarget struct {
 	losesValues bool
 }
 
-func (k *keyRestore) findTargets(ctx context.Context) (err error) {
-	if k.restoreTarget, err = findRestoreTarget(ctx, k.runner); err != nil {
-		return err
-	}
-	for _, s := range k.shards {
-		k.before = append(k.before, *s)
-		if k.dir.group != nil && !s.confirmed {
-			k.ui.Caveat("%s of %s, so a newer primary would undo the restore", noMajority, s.name)
-		}
-		if s.slots.Empty() {
-			continue
-		}
-		if err := checkModules(s.primary, s.replicas); err != nil {
-			return err
-		}
-		t := &keyTarget{Node: s.primary.Another(), slots: s.slots, before: s.primary.Info}
-		t.Patience = dumps.TransferSilenceMax
-		k.dir.own = append(k.dir.own, t.Node)
-		limits, _ := t.Record("CONFIG", "GET", "proto-max-bulk-len", "client-query-buffer-limit") // It may be switched off.
-		t.payloadMax = cmp.Or(min(limits.Int("proto-max-bulk-len"), limits.Int("client-query-buffer-limit")), math.MaxInt64)
-		k.targets = append(k.targets, t)
-	}
-	if len(k.targets) == 0 {
-		return fmt.Errorf("%s has no slots", k.top)
-	}
-	return nil
+// AddPrimary adds a server and the slots that it owns. The job opens a connection of its own.
+func (j *Job) AddPrimary(primary *remote.Node, slots *slot.Set) {
+	t := &keyTarget{Node: primary.Another(), slots: *slots, before: primary.Info}
+	t.Patience = dumps.TransferSilenceMax
+	limits, _ := t.Record("CONFIG", "GET", "proto-max-bulk-len", "client-query-buffer-limit") // It may be switched off.
+	t.payloadMax = cmp.Or(min(limits.Int("proto-max-bulk-len"), limits.Int("client-query-buffer-limit")), math.MaxInt64)
+	j.targets = append(j.targets, t)
 }
 
 // beganMs returns the primary's Unix time at the start of the task.

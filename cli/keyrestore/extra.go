@@ -1,4 +1,4 @@
-package tasks
+package keyrestore
 
 import (
 	"cmp"
@@ -15,7 +15,7 @@ import (
 const scanCount = "4000"
 
 // scan calls visit for each selected key in the primary's slots, and rarely twice. It uses a connection of its own.
-func (t *keyTarget) scan(ctx context.Context, chosen *selection, visit func(db int, key string) error) error {
+func (t *keyTarget) scan(ctx context.Context, chosen *Selection, visit func(db int, key string) error) error {
 	own := &keyTarget{Node: t.Another(), slots: t.slots, before: t.before}
 	defer own.Close()
 	if err := own.Refresh(); err != nil {
@@ -61,12 +61,12 @@ type keyCensus struct {
 	ended  chan error
 }
 
-func (k *keyRestore) beginCensus(ctx context.Context) *keyCensus {
+func (j *Job) beginCensus(ctx context.Context) *keyCensus {
 	c := &keyCensus{ended: make(chan error, 1)}
 	go func() { // The goroutine ends with ctx.
 		var err error
-		for _, t := range k.targets {
-			err = cmp.Or(err, t.scan(ctx, &k.opts.selection, func(_ int, key string) error {
+		for _, t := range j.targets {
+			err = cmp.Or(err, t.scan(ctx, &j.opts.Selection, func(_ int, key string) error {
 				c.bySlot[slot.Of([]byte(key))]++
 				return nil
 			}))
@@ -90,9 +90,9 @@ func (c *keyCensus) count(slots *slot.Set) (keys int, err error) {
 
 // queueExtra queues a primary's extra keys for deletion.
 func (c *comparison) queueExtra(ctx context.Context, target int) error {
-	return c.targets[target].scan(ctx, &c.opts.selection, func(db int, name string) error {
+	return c.targets[target].scan(ctx, &c.opts.Selection, func(db int, name string) error {
 		key := []byte(name)
-		if _, listed := c.listed[c.hash(db, key)]; listed || !c.source.Owned.Has(slot.Of(key)) {
+		if _, listed := c.listed[c.hash(db, key)]; listed || !c.Source.Owned.Has(slot.Of(key)) {
 			return nil
 		}
 		return c.queue(target, db, keyChange{key: key})
