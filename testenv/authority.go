@@ -83,6 +83,8 @@ type Identity struct {
 	Passphrase string
 	// Names are host names in addition to localhost.
 	Names []string
+	// IPs are addresses in addition to 127.0.0.1.
+	IPs []net.IP
 	// NotAfter is the expiry time. If it is zero, the authority's default lifetime applies.
 	NotAfter time.Time
 }
@@ -100,7 +102,7 @@ func (a *Authority) Issue(name string, id Identity) (tls.Certificate, error) {
 		return tls.Certificate{}, fmt.Errorf("testenv: key of %s: %w", name, err)
 	}
 	template := &x509.Certificate{
-		Subject: id.Subject, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)},
+		Subject: id.Subject, IPAddresses: append([]net.IP{net.IPv4(127, 0, 0, 1)}, id.IPs...),
 		DNSNames: append([]string{"localhost"}, id.Names...), NotAfter: id.NotAfter,
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
 	}

@@ -41,19 +41,24 @@ func OpenBridge(dir string) (*Bridge, error) {
 
 // AddHost connects a new host. The first has the address 10.0.0.100.
 func (b *Bridge) AddHost(name string) (*Host, error) {
+	b.lastIP = b.lastIP.Next()
+	return b.AddHostAt(name, b.lastIP)
+}
+
+// AddHostAt connects a new host with an unused address in 10.0.0.0/16.
+func (b *Bridge) AddHostAt(name string, ip netip.Addr) (*Host, error) {
 	namespace, err := newNamespace()
 	if err != nil {
 		return nil, err
 	}
-	b.lastIP = b.lastIP.Next()
-	h := &Host{Name: name, IP: b.lastIP, Dir: filepath.Join(b.dir, name)}
+	h := &Host{Name: name, IP: ip, Dir: filepath.Join(b.dir, name)}
 	h.namespace.Store(namespace)
 	b.hosts = append(b.hosts, h)
 	err = configureLinks(b.namespace, fmt.Sprintf(
 		"link add port%d up master hub type veth peer name eth0 netns /proc/%d/fd/%d",
 		len(b.hosts), os.Getpid(), namespace.Fd()))
 	if err == nil {
-		err = configureLinks(namespace, fmt.Sprintf("address add %v/24 dev eth0", h.IP), "link set eth0 up", "link set lo up")
+		err = configureLinks(namespace, fmt.Sprintf("address add %v/16 dev eth0", h.IP), "link set eth0 up", "link set lo up")
 	}
 	if err != nil {
 		return nil, h.failed("connect", err)
