@@ -102,6 +102,7 @@ func TestRecoveryGivesTheKeysThatANodeServed(t *testing.T) {
 		"undecided":         {prepared + failed, "1 []"},
 		"decided later":     {prepared + failed + owned, "2 []"},
 		"superseded":        {prepared + ended + owned + record(3300, slotmap.Superseded, other), "1 []"},
+		"indexed and given": {logged("FT.CREATE ix SCHEMA n NUMERIC; HSET a n 1; HSET b n 2") + dropped, "1 [ix]"},
 		"flushed shard":     {strict + flushed, "1 [ix]"},
 		"flushed fleet":     {flushed, "1 []"},
 	} {

@@ -80,7 +80,7 @@ func newIndex(r *Registry, db int, s *schema.Schema) (*Index, error) {
 		fields.LowercaseTags()
 	}
 	partitions := 1
-	if r.server.Config.ClusterEnabled {
+	if r.server.Store.KeepsSlots() {
 		partitions = slotGroups
 	}
 	if ix.docs, err = newDocuments(partitions); err != nil {
