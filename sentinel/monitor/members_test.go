@@ -43,7 +43,8 @@ func TestMembersAreSentOnlyAfterAChange(t *testing.T) {
 	if got := e.takeOrder(serverC); !strings.HasSuffix(got, nodeB+"@"+serverB+"@16379") {
 		t.Errorf("the first order is %q", got)
 	}
-	if e.advance(time.Minute); e.takeOrder(serverC) != "" {
+	e.advance(time.Minute)
+	if e.takeOrder(serverC) != "" {
 		t.Error("a server that reaches all nodes gets further orders")
 	}
 	e.infos[serverC] += "\r\nshard_links_digest:7"
@@ -53,7 +54,8 @@ func TestMembersAreSentOnlyAfterAChange(t *testing.T) {
 		t.Errorf("the warnings are %q", got)
 	}
 	delete(e.infos, "unreached "+serverC)
-	if e.advance(3 * time.Second); e.field("cluster-warnings") != "" {
+	e.advance(3 * time.Second)
+	if e.field("cluster-warnings") != "" {
 		t.Error(e.field("cluster-warnings"))
 	}
 }
