@@ -1,0 +1,229 @@
+package runbooks
+
+import (
+	"maps"
+	"slices"
+)
+
+// sections maps the links of sections to their numbers of command blocks.
+type sections map[string]int
+
+func (s sections) links() []string { return slices.Sorted(maps.Keys(s)) }
+
+type recipe struct {
+	name string
+	on   []topology
+	// follow takes the page's steps. Where they do not apply, it checks that the page says so and that they are refused.
+	follow           func(*site)
+	covers           sections
+	withoutPasswords bool
+}
+
+var (
+	all         = []topology{asyncFleet, strictFleet, strictCluster}
+	clusterOnly = []topology{strictCluster}
+)
+
+var recipes = []recipe{
+	{name: "check", on: all, follow: checkFleet, covers: sections{
+		"operations.md#operations":          1,
+		"operations.md#check":               1,
+		"operations.md#status-for-programs": 0,
+	}},
+	{name: "troubleshoot", on: all, follow: troubleshoot, covers: sections{
+		"troubleshooting.md#troubleshooting":                  1,
+		"troubleshooting.md#writes-are-refused":               0,
+		"troubleshooting.md#no-failover-happens":              0,
+		"troubleshooting.md#clients-do-not-follow-a-failover": 0,
+		"troubleshooting.md#a-replica-never-syncs":            0,
+		"troubleshooting.md#replicas-keep-taking-full-syncs":  0,
+		"troubleshooting.md#data-is-missing":                  0,
+	}},
+	{name: "back-up-and-restore", on: all, follow: backUpAndRestore, covers: sections{
+		"operations.md#back-up": 1,
+		"operations.md#restore": 1,
+	}},
+	{name: "all-machines-are-gone", on: all, follow: loseAllMachines, covers: sections{
+		"operations.md#every-night":           1,
+		"operations.md#all-machines-are-gone": 2,
+	}},
+	{name: "restore-some-keys", on: all, follow: restoreSomeKeys, covers: sections{
+		"operations.md#restore-some-keys": 2,
+	}},
+	{name: "restore-one-database", on: all, follow: restoreOneDatabase, covers: sections{
+		"operations.md#restore-one-database": 1,
+	}},
+	{name: "undo-a-flushall", on: all, follow: undoFlush, covers: sections{
+		"operations.md#undo-a-flushall": 1,
+	}},
+	{name: "point-in-time", on: all, follow: goBackInTime, covers: sections{
+		"persistence.md#back-to-a-point-in-time": 1,
+	}},
+	{name: "restore-by-hand", on: all, follow: restoreByHand, covers: sections{
+		"persistence.md#back-up": 1,
+		"persistence.md#restore": 1,
+	}},
+	{name: "repair-an-aof", on: all, follow: repairAOF, covers: sections{
+		"persistence.md#repair": 0,
+	}},
+	{name: "change-settings", on: all, follow: changeSettings, covers: sections{
+		"operations.md#change-a-setting":       1,
+		"operations.md#keep-connections-free":  1,
+		"operations.md#if-a-task-stops-writes": 0,
+		"operations.md#one-task-at-a-time":     0,
+	}},
+	{name: "change-passwords", on: all, follow: changePasswords, covers: sections{
+		"operations.md#change-passwords": 1,
+	}},
+	{name: "first-password", on: all, follow: setFirstPassword, withoutPasswords: true, covers: sections{
+		"operations.md#set-a-first-password": 2,
+	}},
+	{name: "replicate-users", on: all, follow: replicateUsers, covers: sections{
+		"security.md#roles":                0,
+		"security.md#users-on-all-servers": 0,
+	}},
+	{name: "renew-certificates", on: all, follow: renewCertificates, covers: sections{
+		"security.md#renew-a-certificate": 0,
+	}},
+	{name: "switch-mode", on: all, follow: switchStrictMode, covers: sections{
+		"durability.md#switch-it-on-and-off": 0,
+	}},
+	{name: "upgrade-and-reboot", on: all, follow: upgradeAndReboot, covers: sections{
+		"operations.md#upgrade": 2,
+	}},
+	{name: "upgrade-by-hand", on: all, follow: upgradeByHand, covers: sections{
+		"upgrading.md#upgrade-a-fleet": 0,
+	}},
+	{name: "replace-a-machine", on: all, follow: replaceMachine, covers: sections{
+		"operations.md#replace-a-machine": 2,
+	}},
+	{name: "clone-a-replica", on: all, follow: cloneReplica, covers: sections{
+		"operations.md#clone-a-replica": 1,
+	}},
+	{name: "detach-a-replica", on: all, follow: detachReplica, covers: sections{
+		"operations.md#detach-a-replica": 2,
+	}},
+	{name: "change-all-addresses", on: all, follow: changeAllAddresses, covers: sections{
+		"operations.md#change-all-addresses": 2,
+	}},
+	{name: "planned-failovers", on: all, follow: failOverAsPlanned, covers: sections{
+		"sentinel.md#stopping-a-primary":                        0,
+		"sentinel.md#pauses-targets-and-budgets":                1,
+		"troubleshooting.md#a-failover-happens-without-a-crash": 0,
+	}},
+	{name: "force-a-failover", on: all, follow: forceFailover, covers: sections{
+		"durability.md#forcing-a-failover":      0,
+		"persistence.md#data-that-is-set-aside": 1,
+	}},
+	{name: "one-server", on: all, follow: runOnOneServer, covers: sections{
+		"durability.md#running-on-one-server": 2,
+	}},
+	// Only a strict fleet both runs on one server and keeps two histories.
+	{name: "two-histories", on: []topology{strictFleet}, follow: chooseHistory, covers: sections{
+		"durability.md#running-on-one-server": 2,
+		"durability.md#two-histories":         0,
+	}},
+	{name: "lost-sentinels", on: all, follow: loseSentinels, covers: sections{
+		"sentinel.md#when-sentinels-are-lost": 0,
+	}},
+	{name: "front-port", on: all, follow: useFrontPort, covers: sections{
+		"sentinel.md#the-front-port": 1,
+	}},
+	{name: "grow", on: all, follow: growToThreeShards, covers: sections{
+		"strict-cluster.md#from-one-fleet-to-three-shards": 6,
+	}},
+	{name: "cluster-commands", on: all, follow: useClusterCommands, covers: sections{
+		"operations.md#strict-clusters": 0,
+		"operations.md#clusters":        1,
+	}},
+	{name: "operate-shards", on: all, follow: operateCluster, covers: sections{
+		"strict-cluster.md#operations": 0,
+	}},
+	// On fleets, operate-shards checks that the tasks of the remaining recipes refuse.
+	{name: "restore-one-shard", on: clusterOnly, follow: restoreOneShard, covers: sections{
+		"operations.md#restore-one-shard": 1,
+	}},
+	{name: "superseded-keys", on: clusterOnly, follow: dropSupersededKeys, covers: sections{
+		"strict-cluster.md#repairs": 0,
+	}},
+	{name: "forgotten-shard", on: clusterOnly, follow: watchForgottenShard, covers: sections{
+		"strict-cluster.md#the-sentinels-have-forgotten-a-shard": 1,
+	}},
+	{name: "emptied-shard", on: clusterOnly, follow: refillEmptiedShard, covers: sections{
+		"strict-cluster.md#a-shard-has-lost-its-data": 1,
+	}},
+	{name: "dead-shard", on: clusterOnly, follow: removeDeadShard, covers: sections{
+		"strict-cluster.md#a-shard-is-gone-for-good": 1,
+	}},
+}
+
+// setupSections have the configuration of every site.
+var setupSections = []string{
+	"operations.md#operations",
+	"security.md#passwords-and-users",
+	"security.md#tls",
+	"sentinel.md#recommended-settings",
+	"strict-cluster.md#from-one-fleet-to-three-shards",
+	"three-vms.md#the-data-server",
+	"three-vms.md#the-sentinel",
+}
+
+// testedElsewhere names the tests of recipes that need packages, containers, stock servers or another topology. Not all
+// of those take their commands from the page.
+var testedElsewhere = map[string]sections{
+	"testenv/e2e.TestClockStepsBack":             {"operations.md#clocks": 0},
+	"testenv/installed.TestSetup":                {"install.md#without-a-package": 1},
+	"testenv/interop.TestMixedClusterMovesSlots": {"cluster.md#moving-slots": 1},
+	"testenv/e2e.TestHotKeysOfParallelReads":     {"monitoring.md#hot-keys": 1},
+	"testenv/ha.TestTwoSites": {
+		"sites.md#move-to-the-other-site": 3,
+		"sites.md#the-first-site-is-lost": 2,
+		"sites.md#the-first-site-returns": 1,
+	},
+	"testenv/installed.TestFreshPackages": {"install.md#packages": 2},
+	"testenv/installed.TestPackagesSwitchExactlyOnce": {
+		"install.md#exactly-once":     2,
+		"three-vms.md#the-front-port": 1,
+	},
+	"testenv/installed.TestImage":                   {"install.md#container-image": 1},
+	"testenv/installed.TestImageModulesRunsTheHost": {"install.md#the-server-for-shared-libraries": 1},
+	"testenv/installed.TestThreeVMs": {
+		"three-vms.md#try-it":            1,
+		"three-vms.md#set-it-up-by-hand": 1,
+		"three-vms.md#the-sentinel":      1,
+	},
+	"testenv/installed.TestRoleUnderFaults":              {"three-vms.md#set-it-up-with-ansible": 1},
+	"testenv/installed.TestRoleShardsARunningFleet":      {"three-vms.md#shard-it": 0},
+	"testenv/installed.TestRoleRestoresALostFleet":       {"three-vms.md#back-it-up": 1},
+	"testenv/installed.TestChartUnderFaults":             {"kubernetes.md#kubernetes": 1},
+	"testenv/installed.TestChartRefusesAChangeOfStorage": {"kubernetes.md#larger-volumes": 1},
+	"testenv/installed.TestChartRestoresABackupWithTLS":  {"kubernetes.md#back-up-and-restore": 2},
+	"testenv/interop.TestTools":                          {"migration.md#what-can-be-read": 1},
+	"testenv/interop.TestMigrationFromRedis":             {"migration.md#one-server-of-redis-or-valkey": 0},
+	"testenv/interop.TestRollingUpgrade":                 {"migration.md#a-fleet-with-sentinels": 0},
+	"testenv/interop.TestClusterChangesServerNodeByNode": {"migration.md#a-cluster-node-by-node": 0},
+	"testenv/interop.TestDowngrade":                      {"migration.md#the-way-back": 0},
+	"testenv/interop.TestClusterTools":                   {"cluster.md#setting-one-up": 1},
+	"testenv/monitoring.TestServerChecks":                {"monitoring.md#monitoring": 1},
+}
+
+// notRun has the sections that only look like recipes: their blocks are diagrams, and their lists describe the product.
+var notRun = sections{
+	"strict-cluster.md#strict-clusters":        0,
+	"strict-cluster.md#clients":                0,
+	"strict-cluster.md#promises":               0,
+	"strict-cluster.md#limits":                 0,
+	"durability.md#durability-and-strict-mode": 1,
+	"sentinel.md#sentinel":                     1,
+	"sentinel.md#which-replica-is-promoted":    0,
+	"sentinel.md#crash-evidence":               0,
+}
+
+// recipePages are those on which every section counts as a recipe. On others, see [section.instructs].
+var recipePages = []string{"operations.md", "strict-cluster.md"}
+
+// referencePages have no recipes for operators.
+var referencePages = []string{
+	"aggregate.md", "bench.md", "chaos.md", "commands.md", "compat.md", "cores.md", "crossings.md", "modules.md",
+	"search.md",
+}
