@@ -221,6 +221,12 @@ e2e: build ## real processes on loopback
 	VALKEY_BIN=$(abspath bin) $(call tests,e2e) -tags $(TAGS),e2e -count=1 -timeout 20m -parallel 8 \
 		$(if $(SHORT),-skip '^Test($(LONG_E2E))$$') ./testenv/ha ./testenv/e2e ./testenv/monitoring
 
+.PHONY: runbooks
+runbooks: LOGS := $(or $(LOGS),.logs)
+runbooks: $(if $(FOLDER),,build) ## the recipes of docs/ on fleets and a strict cluster (ONLY=flushall-on-cluster FOLDER=<programs>); needs root
+	RUNBOOKS='$(ONLY)' VALKEY_BIN=$(abspath $(or $(FOLDER),bin)) $(call tests,runbooks) -tags $(TAGS),e2e -count=1 \
+		-timeout 60m -parallel 6 ./testenv/runbooks
+
 .PHONY: dist-test
 dist-test: packages image ## packages and image as users install them (RUN=Image: some); needs root, Docker and debootstrap
 	$(call tests,dist) -tags $(TAGS),dist -count=1 -timeout 150m -run '$(RUN)' ./testenv/installed

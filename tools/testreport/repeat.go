@@ -18,6 +18,7 @@ const module = "valkey/"
 var processPackages = []string{
 	"cli/benchmark", "cli/clusters", "cli/console", "cli/sentinels", "cli/syntax", "server/modhost", "testenv",
 	"testenv/compat", "testenv/e2e", "testenv/ha", "testenv/installed", "testenv/interop", "testenv/monitoring",
+	"testenv/runbooks",
 }
 
 // faults lists the failures that a stalled machine cannot explain, so that they are never repeated. Each has a pattern
