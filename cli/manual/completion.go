@@ -2,6 +2,7 @@ package manual
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 )
@@ -20,6 +21,33 @@ func (p *Page) options() (all []Term) {
 
 // commands returns the program's name and alias, separated by a space.
 func (p *Page) commands() string { return strings.TrimSpace(p.Name + " " + p.Alias) }
+
+// firstWords returns the completions for the first word after the options, separated by spaces.
+func (p *Page) firstWords() string {
+	words := slices.Clone(p.Words)
+	for _, sub := range p.Subcommands {
+		if first, _, _ := strings.Cut(sub.Name, " "); !slices.Contains(words, first) {
+			words = append(words, first)
+		}
+	}
+	return strings.Join(words, " ")
+}
+
+// groups yields the first word of the subcommands that have two, with their second words, separated by spaces. It omits
+// one of Words, which has other continuations too.
+func (p *Page) groups(yield func(first, seconds string) bool) {
+	groups := map[string][]string{}
+	for _, sub := range p.Subcommands {
+		if first, second, ok := strings.Cut(sub.Name, " "); ok && !slices.Contains(p.Words, first) {
+			groups[first] = append(groups[first], second)
+		}
+	}
+	for _, first := range slices.Sorted(maps.Keys(groups)) {
+		if !yield(first, strings.Join(groups[first], " ")) {
+			return
+		}
+	}
+}
 
 // choices returns the alternatives of a value such as <yes|no>, separated by spaces, or "" if it has none.
 func choices(value string) string {
@@ -69,17 +97,39 @@ func (p *Page) Bash() string {
 	}
 	b.WriteString("\t\t-*) ;;\n")
 	if p.Words != nil {
-		b.WriteString("\t\t*) return ;; # the command has begun\n")
+		b.WriteString("\t\t: | :: | = | @) ((++i < COMP_CWORD)) || return ;; # bash splits a value such as host:port\n")
+		b.WriteString("\t\t*) # the command has begun\n" + p.bashSubcommands() + "\t\t\treturn ;;\n")
 	}
 	fmt.Fprintf(&b, "\t\tesac\n\tdone\n\tif [[ $word == -* ]]; then\n\t\tCOMPREPLY=($(compgen -W \"%s\" -- \"$word\"))\n",
 		strings.Join(all, " "))
 	if p.Words != nil {
-		fmt.Fprintf(&b, "\telse\n\t\tCOMPREPLY=($(compgen -W \"%s\" -- \"$word\"))\n\tfi\n", strings.Join(p.Words, " "))
+		fmt.Fprintf(&b, "\telse\n\t\tCOMPREPLY=($(compgen -W \"%s\" -- \"$word\"))\n\tfi\n", p.firstWords())
 	} else {
 		b.WriteString("\telse\n\t\tcompopt -o default\n\tfi\n")
 	}
 	fmt.Fprintf(&b, "}\ncomplete -F %s %s\n", function, p.commands())
 	return b.String()
+}
+
+// bashSubcommands returns the code that completes what follows the word at index i, if that begins a subcommand.
+func (p *Page) bashSubcommands() string {
+	if p.Subcommands == nil {
+		return ""
+	}
+	lines := []string{"local offers", `case "${COMP_WORDS[*]:i:COMP_CWORD-i} " in`}
+	for first, seconds := range p.groups {
+		lines = append(lines, fmt.Sprintf(`"%s ") offers=%q ;;`, first, seconds))
+	}
+	for _, sub := range p.Subcommands {
+		var names []string
+		for _, t := range sub.options() {
+			names = append(names, t.Names...)
+		}
+		lines = append(lines, fmt.Sprintf(`"%s "*) offers="%s --help" ;;`, sub.Name, strings.Join(names, " ")))
+	}
+	lines = append(lines, "esac", `if [[ $offers == -* && $word != -* ]]; then`, "\tcompopt -o default", "else",
+		"\t"+`COMPREPLY=($(compgen -W "$offers" -- "$word"))`, "fi")
+	return "\t\t\t" + strings.Join(lines, "\n\t\t\t") + "\n"
 }
 
 // brief returns the first clause of text, which is short enough to show beside an option.
@@ -101,10 +151,44 @@ func (p *Page) Zsh() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "#compdef %s\n# Completion of %s for zsh. It is generated: change the program's page instead.\n\n",
 		p.commands(), p.Name)
+	if p.Subcommands != nil {
+		b.WriteString("local context state state_descr line\nlocal -A opt_args\n")
+	}
 	b.WriteString("_arguments")
 	if p.Words != nil {
 		b.WriteString(` -A "-*"`) // Offer no options after the first non-option word.
 	}
+	b.WriteString(p.zshOptions())
+	switch {
+	case p.Subcommands != nil:
+		fmt.Fprintf(&b, " \\\n\t'1:command:(%s)' \\\n\t'*::argument:->rest' && return\n", p.firstWords())
+		b.WriteString(p.zshSubcommands())
+	case p.Words != nil:
+		fmt.Fprintf(&b, " \\\n\t'1:command:(%s)' \\\n\t'*:argument: '\n", p.firstWords())
+	default:
+		b.WriteString(zshFiles + "\n")
+	}
+	return b.String()
+}
+
+const zshFiles = " \\\n\t'*:file:_files'"
+
+// zshSubcommands returns the code that completes what follows the first word of a subcommand.
+func (p *Page) zshSubcommands() string {
+	var b strings.Builder
+	b.WriteString("[[ $state == rest ]] || return\n\ncase \"${words[1,CURRENT-1]} \" in\n")
+	for first, seconds := range p.groups {
+		fmt.Fprintf(&b, "'%s ') compadd %s ;;\n", first, seconds)
+	}
+	for _, sub := range p.Subcommands {
+		fmt.Fprintf(&b, "'%s '*) _arguments '--help[Print the help]'%s%s ;;\n", sub.Name, sub.zshOptions(), zshFiles)
+	}
+	return b.String() + "esac\n"
+}
+
+// zshOptions returns the specs of the page's options for _arguments, each on a continuation line.
+func (p *Page) zshOptions() string {
+	var b strings.Builder
 	for _, t := range p.options() {
 		value := ""
 		if t.Value != "" {
@@ -124,11 +208,6 @@ func (p *Page) Zsh() string {
 		for _, name := range t.Names {
 			fmt.Fprintf(&b, " \\\n\t'%s[%s]%s'", name, zshQuote.Replace(brief(t.Text)), value)
 		}
-	}
-	if p.Words != nil {
-		fmt.Fprintf(&b, " \\\n\t'1:command:(%s)' \\\n\t'*:argument: '\n", strings.Join(p.Words, " "))
-	} else {
-		b.WriteString(" \\\n\t'*:file:_files'\n")
 	}
 	return b.String()
 }

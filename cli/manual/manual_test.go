@@ -56,6 +56,8 @@ func TestBashCompletes(t *testing.T) {
 	}
 	files := tool
 	files.Words = nil
+	tasks := tool
+	tasks.Subcommands = []Page{{Name: "shard add", Options: tool.Options}, {Name: "shard remove"}}
 	for _, tt := range []struct {
 		page       Page
 		line, want string
@@ -69,6 +71,13 @@ func TestBashCompletes(t *testing.T) {
 		{tool, "--key ", ""},
 		{files, "file --c", "--colour"},
 		{files, "", "files"},
+		{tasks, "-h a : 1,b : 2 sh", "shard"},
+		{tasks, "-h a : ", ""},
+		{tasks, "shard ", "add remove"},
+		{tasks, "shard add a : 1 --c", "--colour"},
+		{tasks, "shard remove --", "--help"},
+		{tasks, "shard add ", "files"},
+		{tasks, "get shard ", ""},
 	} {
 		words := strings.Split("some-tool "+tt.line, " ")
 		script := tt.page.Bash() + "\ncompopt() { COMPREPLY=(files); }\nCOMP_WORDS=('" + strings.Join(words, "' '") +

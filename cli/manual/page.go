@@ -28,6 +28,8 @@ type Page struct {
 	Sections []Section
 	// Words are the completions for the first word after the options. If it is nil, shells complete file names.
 	Words []string
+	// Subcommands are completed like Words, and then complete their own options. A Name has one or two words.
+	Subcommands []Page
 	// See names the related man pages, for SEE ALSO.
 	See []string
 }
