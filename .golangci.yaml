@@ -72,10 +72,10 @@ linters:
             - pkg: math/rand$
               desc: math/rand/v2 with a seed that the caller gives
         commandline:
-          files: ["!${config-path}/cmd/**"]
+          files: ["!${config-path}/cmd/**", "!${config-path}/cli/subcommands/**"]
           deny:
             - pkg: github.com/urfave/cli
-              desc: only the mains know a command line
+              desc: only the mains and the parser of the tasks know a command line
         consensus:
           files: ["!${config-path}/quorum/**"]
           deny:

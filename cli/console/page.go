@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"valkey/cli/manual"
+	"valkey/cli/sentinels"
 	"valkey/cli/syntax"
 	"valkey/cli/tasks"
 )
@@ -12,7 +13,9 @@ import (
 func Page() manual.Page {
 	return manual.Page{
 		Name: "valkey-cli", Alias: "redis-cli", Summary: "talk to a Valkey server",
-		Usage:   []string{"[OPTIONS] [COMMAND [ARGUMENT...]]", "--sentinel <host:port,...> [OPTIONS] TASK"},
+		Usage: []string{
+			"[OPTIONS] [COMMAND [ARGUMENT...]]", "--sentinel <host:port,...> [OPTIONS] TASK", "TASK --help",
+		},
 		About:   "Sends a command to a server and prints the reply. Without a command it starts an interactive session.",
 		Options: append(table().Sections(), tasks.Sections()...),
 		Examples: []string{
@@ -55,8 +58,9 @@ func Page() manual.Page {
 				{Names: []string{"~/.valkeyclirc"}, Text: "Preferences, one per line, such as \":set nohints\"."},
 			}},
 		},
-		Words: commandNames(),
-		See:   []string{"valkey-server", "valkey-sentinel", "valkey-benchmark"},
+		Words:       append(commandNames(), sentinels.Views()...),
+		Subcommands: tasks.Pages(),
+		See:         []string{"valkey-server", "valkey-sentinel", "valkey-benchmark"},
 	}
 }
 

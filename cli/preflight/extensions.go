@@ -24,8 +24,8 @@ func readModules(n *remote.Node) (map[string]string, error) {
 }
 
 // Functions are the function libraries, with their code.
-var Functions = Aspect{"functions", readFunctions, withRemedy("send FUNCTION LOAD REPLACE or FUNCTION DELETE to every " +
-	"primary, also to those without slots")}
+var Functions = Aspect{"functions", readFunctions, withRemedy("send FUNCTION LOAD REPLACE or FUNCTION DELETE to " +
+	"every primary, also to those without slots")}
 
 func readFunctions(n *remote.Node) (map[string]string, error) {
 	list, err := n.Repeatable("FUNCTION", "LIST", "WITHCODE")

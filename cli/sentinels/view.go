@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,6 +20,9 @@ import (
 var views = map[string]func(*knowledge, io.Writer) error{
 	"topology": (*knowledge).topology, "status": (*knowledge).status, "history": (*knowledge).history,
 }
+
+// Views returns the names of the views.
+func Views() []string { return slices.Sorted(maps.Keys(views)) }
 
 // IsView tells whether a word is the name of a view.
 func IsView(word string) bool { return views[word] != nil }

@@ -7,15 +7,12 @@ import (
 	"io"
 	"os"
 	"os/signal"
-	"slices"
 	"strconv"
-	"strings"
 	"syscall"
 	"time"
 
 	"valkey/cli/client"
 	"valkey/cli/keyrestore"
-	"valkey/cli/manual"
 	"valkey/cli/options"
 	"valkey/cli/sentinels"
 )
@@ -80,8 +77,8 @@ var all = []task{
 		planShardAdd},
 	{"rebalance", "", "--yes", "Move slots until all shards have equal shares, while clients go on. After an " +
 		"interruption, run it again.", planRebalance},
-	{"shard remove", "NAME", "--dead --yes", "Move a shard's slots to the others, and take it out of the cluster and the " +
-		"sentinels' care.", planShardRemove},
+	{"shard remove", "NAME", "--dead --yes", "Move a shard's slots to the others, and take it out of the cluster and " +
+		"the sentinels' care.", planShardRemove},
 	{"set-aside list", "", "", "List the data that servers have set aside, because it may hold acknowledged writes that " +
 		"the primary lacks. The set-aside tasks also work on one server, without --sentinel.", planKeptList},
 	{"set-aside dump", "NAME FILE", "", "Make a dump of such an item, which restore takes. An item with only the last " +
@@ -181,9 +178,9 @@ func table() options.Table[settings] {
 			Set: options.Switch(func(s *settings) { s.finish = true })},
 		{Names: "--for", Value: "<user>", Text: "rotate-password: whose password changes; by default that of the login.",
 			Set: options.Text(func(s *settings) *string { return &s.user })},
-		{Names: "--password-file", Value: "<file>", Text: "rotate-password: has the servers' new password.",
+		{Names: "--password-file", Value: "<file>", Text: "rotate-password: holds the servers' new password.",
 			Set: options.Text(func(s *settings) *string { return &s.passwordFile })},
-		{Names: "--sentinel-password-file", Value: "<file>", Text: "rotate-password: has the sentinels' new password.",
+		{Names: "--sentinel-password-file", Value: "<file>", Text: "rotate-password: holds the sentinels' new password.",
 			Set: options.Text(func(s *settings) *string { return &s.sentinelPasswordFile })},
 		{Names: "--exec", Value: "<command>", Text: "rolling: a shell command, in which {host} stands for the machine. " +
 			"In a cluster, {port} has it run for each node.",
@@ -195,7 +192,7 @@ func table() options.Table[settings] {
 		{Names: "--auth-user", Value: "<user>", Text: "shard add: the sentinels log in to the shard as this user; by " +
 			"default as they do to the other shards, or else as the task does.",
 			Set: options.Text(func(s *settings) *string { return &s.authUser })},
-		{Names: "--auth-pass-file", Value: "<file>", Text: "shard add: has that user's password, unless it is in " +
+		{Names: "--auth-pass-file", Value: "<file>", Text: "shard add: holds that user's password, unless it is in " +
 			"VALKEYCLI_AUTH_PASS or is the task's own.",
 			Set: options.Text(func(s *settings) *string { return &s.authPassFile })},
 		{Names: "--servers", Value: "<host:port,...>", Text: "The servers that the fleet is meant to have.",
@@ -206,136 +203,7 @@ func table() options.Table[settings] {
 	}
 }
 
-// Sections returns the descriptions of the tasks and their options, for --help and the manual.
-func Sections() []manual.Section {
-	list := manual.Section{Title: "Tasks, with --sentinel"}
-	for _, t := range all {
-		list.Terms = append(list.Terms, manual.Term{Names: []string{t.name}, Value: t.arguments, Text: t.text})
-	}
-	return append([]manual.Section{list}, table().Sections()...)
-}
-
-// find returns the task that words begin with, or nil, and the remaining words. Only configure matches in any letter
-// case. The other names must be in lower case, since some are also server commands.
-func find(words []string) (t *task, rest []string) {
-	if len(words) > 0 && strings.EqualFold(words[0], "configure") {
-		words = append([]string{"configure"}, words[1:]...)
-	}
-	for i := range all {
-		if name := strings.Fields(all[i].name); len(words) >= len(name) && slices.Equal(words[:len(name)], name) {
-			return &all[i], words[len(name):]
-		}
-	}
-	return nil, nil
-}
-
-// IsTask tells whether the words of a command line are a task. RESTORE and CONFIG SET are commands of the server too,
-// and remain so with more arguments than the task takes.
-func IsTask(words []string) bool {
-	t, rest := find(words)
-	switch {
-	case t == nil:
-		return IsSetAside(words) || isShardTask(words)
-	case t.name == "restore": // The server command is RESTORE key ttl value.
-		return len(rest) < 3 || strings.Trim(rest[1], "0123456789") != "" ||
-			slices.Contains([]string{"--timeout", "--database", "--keys"}, rest[0])
-	case t.name == "config set": // No directive's name begins with "--".
-		return len(rest) == 2 || len(rest) > 2 && (isOption(rest[0]) || isOption(rest[2]))
-	}
-	return true
-}
-
-// IsSetAside tells whether the words of a command line mean a set-aside task, which works on data that a server saved
-// before a full sync or a start would have destroyed it. Those tasks need no sentinel.
-func IsSetAside(words []string) bool { return len(words) > 0 && words[0] == "set-aside" }
-
-// NeedsNoSentinel tells whether the words of a command line are a task that also works on a single server.
-func NeedsNoSentinel(words []string) bool {
-	selects := func(word string) bool {
-		name, _, _ := strings.Cut(word, "=")
-		return name == "--keys" || name == "--database" || name == "--set-aside"
-	}
-	return IsSetAside(words) || IsTask(words) && words[0] == "restore" && slices.ContainsFunc(words, selects)
-}
-
-var errSetAsideUsage = errors.New("usage: set-aside list, set-aside dump NAME FILE, or set-aside delete NAME")
-
-func isShardTask(words []string) bool { return len(words) > 0 && words[0] == "shard" }
-
-var errShardUsage = errors.New("usage: shard adopt NAME, shard add NAME HOST:PORT..., or shard remove NAME")
-
-// Caution returns a warning if words look like a task but will be sent as a plain command, and "" otherwise. fleet is
-// whether --sentinel was given.
-func Caution(words []string, fleet bool) string {
-	t, rest := find(words)
-	switch {
-	case t == nil:
-		return ""
-	case t.name != "config set":
-		if !fleet && IsTask(words) {
-			return "Note: the task " + t.name + " needs --sentinel. Without it, the word goes to the server as a command."
-		}
-	case fleet && len(rest) > 2:
-		return "Note: this reaches the primary alone, and no file. The task configure NAME VALUE reaches all servers."
-	}
-	return ""
-}
-
-func isOption(word string) bool { return strings.HasPrefix(word, "--") }
-
-// parse reads options and arguments in any order. Its errors never quote an argument, as that may be a password.
-func (t *task) parse(words []string) (set settings, args []string, err error) {
-	set.timeout = timeoutDefault
-	set.maxStall = stallDefault
-	allowed, known := strings.Fields("--dry-run --timeout "+t.options), table()
-	usage := "usage: " + strings.TrimSpace(t.name+" "+t.arguments) + ", with the options " + strings.Join(allowed, ", ")
-	for len(words) > 0 {
-		word := words[0]
-		if !isOption(word) {
-			args, words = append(args, word), words[1:]
-			continue
-		}
-		name, value, joined := strings.Cut(word, "=")
-		i := slices.IndexFunc(known, func(o options.Option[settings]) bool { return o.Names == name })
-		if !slices.Contains(allowed, name) || joined && known[i].Value == "" {
-			return set, nil, fmt.Errorf("unexpected %s; %s", name, usage)
-		}
-		words = words[1:]
-		if known[i].Value != "" && !joined {
-			if len(words) == 0 {
-				return set, nil, fmt.Errorf("%s needs %s", name, known[i].Value)
-			}
-			value, words = words[0], words[1:]
-		}
-		if err := known[i].Set(&set, value); err != nil {
-			return set, nil, err
-		}
-	}
-	wanted := len(strings.Fields(t.arguments))
-	if len(args) < wanted || len(args) > wanted && !strings.HasSuffix(t.arguments, "...") {
-		return set, nil, errors.New(usage)
-	}
-	return set, args, nil
-}
-
-// Run runs the task that IsTask has recognized. The first signal makes it clean up and stop; a second one ends it at
-// once.
-func Run(words []string, shell Shell) error {
-	t, rest := find(words)
-	switch {
-	case t == nil && isShardTask(words):
-		return errShardUsage
-	case t == nil:
-		return errSetAsideUsage
-	}
-	return t.carryOut(rest, shell)
-}
-
-func (t *task) carryOut(words []string, shell Shell) (err error) {
-	set, args, err := t.parse(words)
-	if err != nil {
-		return err
-	}
+func (t *task) carryOut(set settings, args []string, shell Shell) (err error) {
 	r := newRunner(shell, set)
 	r.holder = newHolder(t.name)
 	defer r.close()

@@ -1,6 +1,7 @@
 package tasks
 
 import (
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -56,8 +57,7 @@ func TestBadWordsAreRefusedWithoutShowingThem(t *testing.T) {
 		"backup f --keep 0":                  "above 0",
 		"rolling --exec":                     "--exec needs",
 	} {
-		task, rest := find(strings.Fields(line))
-		_, _, err := task.parse(rest)
+		_, err := withSentinel.Parse(new(settings), strings.Fields(line), io.Discard)
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter2") {
 			t.Errorf("%q: %v", line, err)
 		}

@@ -274,6 +274,7 @@ var rooms = []room{
 	{path: "cli/manual", floor: 0, may: []string{}, pure: true},
 	{path: "cli/lineedit", floor: 0, may: []string{}},
 	{path: "cli/options", floor: 1, may: []string{"cli/manual"}, pure: true},
+	{path: "cli/subcommands", floor: 2, may: []string{"cli/manual", "cli/options"}},
 	{path: "cli/reply", floor: 1, may: []string{"frontend/resp"}, pure: true},
 	{path: "cli/syntax", floor: 1, may: []string{"frontend/resp"}, pure: true},
 	{path: "cli/client", floor: 3, may: []string{
@@ -302,7 +303,7 @@ var rooms = []room{
 		"cli/dumps",
 	}},
 	{path: "cli/tasks", floor: 4, may: []string{
-		"cli/preflight",
+		"cli/preflight", "cli/subcommands",
 		"cli/sentinels", "cli/client", "cli/options", "cli/manual", "cli/reply", "frontend/resp", "internal/vfs",
 		"store/...", "internal/datafile", "cli/upgradecheck", "cli/dumps", "cli/keyrestore",
 		"cli/clusternodes", "cli/remote", "cli/report", "cli/retry",
