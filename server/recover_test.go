@@ -122,3 +122,19 @@ func TestRecoveryGivesTheKeysThatANodeServed(t *testing.T) {
 		})
 	}
 }
+
+func TestSalvageKeepsAnImportWhoseEndMayBeLost(t *testing.T) {
+	begun := "SET a 1; CLUSTER SYNCSLOTS ESTABLISH NAME " + strings.Repeat("1", 40) + " SLOTSRANGE 3300 3300; SET b 1;"
+	for log, want := range map[string]int{begun: 1, begun + "CLUSTXR SYNCSLOTS FINISH": 2} {
+		dir := logFolder(t, baseOf050, log)
+		archive, err := aof.OpenArchive(vfs.OS{}, dir)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got, err := server.Salvage([][]aof.Extent{archive.Parts()}, filepath.Join(dir, "dump.rdb"), "9.1.2", false)
+		archive.Close()
+		if err != nil || got.Keys != want {
+			t.Errorf("%q gives %+v, %v", log, got, err)
+		}
+	}
+}
