@@ -2,7 +2,9 @@ package console
 
 import (
 	"bytes"
+	"errors"
 	"io"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -130,6 +132,26 @@ func TestRedirections(t *testing.T) {
 		if moved != (tt.addr != "") || moved && (s.target.Address() != tt.addr || s.asking != (tt.text[0] == 'A')) {
 			t.Errorf("%q: %t, %s", tt.text, moved, s.target.Address())
 		}
+	}
+}
+
+func TestARedirectionOverridesTheSentinelsOnce(t *testing.T) {
+	node, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer node.Close()
+	set := defaults(false)
+	set.redirects = true
+	s := newSession(&set)
+	defer s.close()
+	s.locate = func() (string, int, error) { return "", 0, errors.New("no sentinel answers") }
+	s.redirect(resp.Value{Kind: resp.KindError, Str: "MOVED 12 " + node.Addr().String()})
+	if !s.connect(true) {
+		t.Error("the redirection was not followed")
+	}
+	if s.connect(true) {
+		t.Error("the next connection was made without the sentinels")
 	}
 }
 

@@ -33,6 +33,8 @@ type session struct {
 
 	// locate asks the sentinels for the primary's address before each connection. It is nil without --sentinel.
 	locate func() (host string, port int, err error)
+	// redirected makes the next connection go to target without asking the sentinels.
+	redirected bool
 
 	// db is the selected database.
 	db      int
@@ -70,7 +72,9 @@ func newSession(set *settings) *session {
 // returns false, but leaves s.conn usable.
 func (s *session) connect(quiet bool) bool {
 	s.close()
-	if s.locate != nil {
+	if s.redirected {
+		s.redirected = false
+	} else if s.locate != nil {
 		host, port, err := s.locate()
 		if err != nil {
 			s.complain(quiet, "%v\n", err)
@@ -244,6 +248,7 @@ func (s *session) redirect(v resp.Value) bool {
 		s.target.Host = words[2][:colon]
 	}
 	s.target.Port, s.asking = port, words[0] == "ASK"
+	s.redirected = true
 	if s.interactive {
 		fmt.Fprintf(s.out, "-> Redirected to slot [%s] located at %s\n", words[1], s.target.Address())
 	}
