@@ -114,10 +114,12 @@ func cloneReplica(s *site) {
 	s.app.work()
 	clone.run(s.page.block("systemctl start"))
 	s.awaitHealth()
-	for _, m := range []*machine{original, clone} {
-		promote(s, m.server)
-		s.app.check("under " + m.Name)
+	promote(s, clone.server)
+	s.app.check("with the clone as the primary")
+	if s.sharded() && s.ask(clone.server, "CLUSTER", "MYID") == s.ask(original.server, "CLUSTER", "MYID") {
+		s.t.Error("the clone has its original's node ID")
 	}
+	promote(s, original.server)
 }
 
 func detachReplica(s *site) {

@@ -14,7 +14,7 @@ import (
 )
 
 // scriptMax only ends a hang. A script may restart every machine in turn.
-const scriptMax = 4 * testenv.Patience
+const scriptMax = 10 * testenv.Patience
 
 // resume gives a script the functions and passwords that the operator's earlier scripts have defined.
 const resume = `. /run/site/session
