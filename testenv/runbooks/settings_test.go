@@ -155,7 +155,8 @@ func switchStrictMode(s *site) {
 		before, after = after, before
 		tellAll(replicas, on)
 		s.desk.repeat(s.page.span("sync-lease"), sentinel.cli(named(s.page.span("SENTINEL MASTER"), firstShard)))
-		s.desk.repeat("ready", sentinel.cli(named(s.page.span("CKQUORUM"), firstShard))+" | grep sync- || echo ready")
+		quorum := sentinel.cli(named(s.page.span("CKQUORUM"), firstShard))
+		s.desk.repeat("no warning", quorum+" | grep -vF '[sync-' && echo no warning")
 		primary.tell(on)
 		s.desk.repeat(s.page.span("sync_state"), primary.cli(s.page.span("INFO")))
 	}
