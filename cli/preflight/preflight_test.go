@@ -69,7 +69,7 @@ func TestDifferencesAreNamedWithoutSecrets(t *testing.T) {
 	if text := fmt.Sprint(f); strings.Contains(text, "hunter") || strings.Contains(text, "#") {
 		t.Errorf("a secret is in %s", text)
 	}
-	expect(t, Compare("one", model, servers, PresentUsers), true, "user app", "user ordered")
+	expect(t, Compare("one", model, servers, CommonUsers), true, "user app", "user ordered")
 	if lines := MissingUsers(model, servers)[other]; len(lines) != 1 || !strings.HasPrefix(lines[0], "role reader") {
 		t.Errorf("the missing users are %q", lines)
 	}

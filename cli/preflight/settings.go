@@ -9,21 +9,27 @@ import (
 	"valkey/frontend/outlook"
 )
 
-// Settings are the directives that should be equal on all shards.
-var Settings = Aspect{"settings", readSettings, describeSetting}
+// VitalSettings are the directives in which a difference breaks slot moves, or a promise to clients.
+var VitalSettings = settings(vitalDirectives)
 
-// shardDirectives are compared besides those that a failover should not change. A difference breaks slot moves, or
-// makes what clients and operators can rely on depend on a key's slot.
-var shardDirectives = []string{
-	"databases", "cluster-databases", "primaryuser", "primaryauth", "replicate-acl", "acl-pubsub-default",
-	"tls-cluster", "tls-replication", "tls-auth-clients", "tls-auth-clients-user", "cluster-preferred-endpoint-type",
+// Settings are all directives that should be equal on all shards. They include those that a failover should not change.
+var Settings = settings(slices.Concat(vitalDirectives, outlook.Directives(), []string{
+	"replicate-acl", "acl-pubsub-default", "tls-auth-clients", "tls-auth-clients-user", "cluster-preferred-endpoint-type",
 	"no-appendfsync-on-rewrite", "aof-timestamp-enabled", "aof-keep-replaced-seconds", "set-aside", "shutdown-on-sigterm",
 	"replica-serve-stale-data", "extended-redis-compatibility", "lua-enable-insecure-api",
 	"json.max-*", "bf.bloom-*", "search.max-*",
+}))
+
+var vitalDirectives = []string{
+	"databases", "cluster-databases", "primaryuser", "primaryauth", "tls-cluster", "tls-replication", "min-sync-replicas",
+	"appendfsync", "maxmemory-policy", "notify-keyspace-events",
 }
 
-func readSettings(n *remote.Node) (map[string]string, error) {
-	return n.Record(slices.Concat([]string{"CONFIG", "GET"}, outlook.Directives(), shardDirectives)...)
+func settings(directives []string) Aspect {
+	read := func(n *remote.Node) (map[string]string, error) {
+		return n.Record(append([]string{"CONFIG", "GET"}, directives...)...)
+	}
+	return Aspect{"settings", read, describeSetting}
 }
 
 func describeSetting(d difference) string {

@@ -11,9 +11,9 @@ import (
 // Users are the users and roles, with their rules and passwords.
 var Users = Aspect{"users", readUsers, withRemedy("compare ACL LIST, and make each change on every shard")}
 
-// PresentUsers is like Users, for a task that copies the MissingUsers.
-var PresentUsers = Aspect{"users", readUsers, func(d difference) string {
-	if d.missing {
+// CommonUsers is like Users, but only for those that both servers have.
+var CommonUsers = Aspect{"users", readUsers, func(d difference) string {
+	if d.missing || d.extra {
 		return ""
 	}
 	return Users.describe(d)

@@ -5,6 +5,8 @@ import (
 	"context"
 	"fmt"
 	"slices"
+
+	"valkey/cli/preflight"
 )
 
 // planner inspects the fleet, without changing anything, and returns the plan of a task.
@@ -17,6 +19,8 @@ type plan struct {
 	steps []step
 	// question, if not empty, must be answered with yes before the first step.
 	question string
+	// cautious makes the task ask even without a question, but only on a terminal.
+	cautious bool
 
 	// healthy returns why the fleet is not healthy, or nil. Before each step, the task waits for nil.
 	healthy func() error
@@ -62,8 +66,29 @@ func (p *plan) note(format string, args ...any) {
 	p.notes = append(p.notes, fmt.Sprintf(format, args...))
 }
 
+const continueQuestion = "Continue all the same?"
+
 // doubt adds a note about something that the task cannot guarantee, and makes the plan ask for confirmation.
 func (p *plan) doubt(format string, args ...any) {
 	p.note(format, args...)
-	p.question = cmp.Or(p.question, "Continue all the same?")
+	p.question = cmp.Or(p.question, continueQuestion)
+}
+
+// include adds those findings that the plan does not have yet, and asks for confirmation if any is a doubt.
+func (p *plan) include(findings preflight.Findings) {
+	p.caution(findings)
+	if findings.HasDoubt() {
+		p.question = cmp.Or(p.question, continueQuestion)
+	}
+}
+
+// caution is like include, but lets a script go on. It is for findings at which the scripts of a release do not expect
+// the task to stop.
+func (p *plan) caution(findings preflight.Findings) {
+	p.cautious = p.cautious || findings.HasDoubt()
+	for _, f := range findings {
+		if !slices.Contains(p.notes, f.Text) {
+			p.note("%s", f.Text)
+		}
+	}
 }

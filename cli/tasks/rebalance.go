@@ -205,7 +205,7 @@ func (t *reshaping) addMoves(p *plan, transfers []transfer) error {
 			t.sizes[tr.from] = sizes
 			doubtAdopted(t.runner, p, source, "From the first move on")
 			if source.owned().Len() == slot.Count {
-				p.include(preflight.Strays(source.primary, t.serversOf(source)))
+				p.caution(preflight.Strays(source.primary, t.serversOf(source)))
 			}
 		}
 		bytes := t.sizes[tr.from].of(tr.slots)

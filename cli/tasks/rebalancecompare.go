@@ -9,19 +9,6 @@ import (
 	"valkey/cli/remote"
 )
 
-// include adds those findings to the plan that it does not have yet.
-func (p *plan) include(findings preflight.Findings) {
-	for _, f := range findings {
-		switch {
-		case slices.Contains(p.notes, f.Text):
-		case f.Doubt:
-			p.doubt("%s", f.Text)
-		default:
-			p.note("%s", f.Text)
-		}
-	}
-}
-
 // serversOf returns the primary of a shard, followed by the replicas that answer.
 func (t *reshaping) serversOf(s *strictShard) []*remote.Node {
 	others := slices.DeleteFunc(t.dir.answering([]*strictShard{s}), func(n *remote.Node) bool { return n == s.primary })
@@ -38,7 +25,7 @@ func (t *reshaping) examineMove(p *plan, source, target *strictShard) error {
 	if err != nil {
 		return err
 	}
-	p.include(rights)
+	p.caution(rights)
 	t.compare(p, source, target)
 	return nil
 }
@@ -56,18 +43,18 @@ func (t *reshaping) compareClaimants(p *plan, shares []share) {
 func (t *reshaping) compare(p *plan, model, target *strictShard) {
 	servers := t.serversOf(target)
 	primary := servers[:1] // Its replicas have its functions and indexes.
-	p.include(preflight.Compare(model.name, model.primary, servers, preflight.Settings, preflight.Modules,
+	p.caution(preflight.Compare(model.name, model.primary, servers, preflight.Settings, preflight.Modules,
 		preflight.Users))
-	p.include(preflight.Compare(model.name, model.primary, primary, preflight.Functions))
+	p.caution(preflight.Compare(model.name, model.primary, primary, preflight.Functions))
 
 	// A shard that has just joined is about to get the indexes. If the wait fails, the findings say what is missing.
 	var indexes preflight.Findings
 	_ = t.wait.within(context.Background(), briefTrouble, func() error {
 		indexes = preflight.Compare(model.name, model.primary, primary, preflight.Indexes(model.primary))
-		if slices.ContainsFunc(indexes, func(f preflight.Finding) bool { return f.Doubt }) {
+		if indexes.HasDoubt() {
 			return errors.New("the search indexes differ")
 		}
 		return nil
 	})
-	p.include(indexes)
+	p.caution(indexes)
 }

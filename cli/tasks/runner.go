@@ -1,6 +1,7 @@
 package tasks
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -58,6 +59,9 @@ func (r *runner) execute(ctx context.Context, p *plan) error {
 	if r.opts.dryRun {
 		r.ui.Say("Dry run: nothing was changed.")
 		return nil
+	}
+	if p.cautious && r.ui.Terminal {
+		p.question = cmp.Or(p.question, continueQuestion)
 	}
 	if err := r.ui.Confirm(ctx, p.question); err != nil {
 		return fmt.Errorf("%w\nNothing was changed", err)

@@ -16,8 +16,9 @@ func (t *addition) compareWithModel(p *plan) error {
 	if err := preflight.CheckBusProtocol(append([]*remote.Node{model}, t.listed...)); err != nil {
 		return err
 	}
-	p.include(preflight.Compare(t.model.name, model, t.listed, preflight.Settings, preflight.Modules,
-		preflight.PresentUsers))
+	p.include(preflight.Compare(t.model.name, model, t.listed, preflight.VitalSettings, preflight.Modules,
+		preflight.CommonUsers))
+	p.caution(preflight.Compare(t.model.name, model, t.listed, preflight.Settings))
 	if missing := preflight.MissingUsers(model, t.listed); len(missing) > 0 {
 		p.add(func(ctx context.Context) error {
 			return t.wait.settle(ctx, func() error { return t.copyUsers(missing) })

@@ -33,7 +33,7 @@ func planShardAdopt(ctx context.Context, r *runner, args []string) (*plan, error
 	s, err := readShard(r.dir, name)
 	if s != nil && err == nil {
 		servers := r.dir.answering([]*strictShard{s})
-		p.include(preflight.PlainBus(servers))
+		p.caution(preflight.PlainBus(servers))
 		err = preflight.CheckBusProtocol(servers)
 	}
 	switch {
@@ -65,7 +65,7 @@ func checkAdoption(ctx context.Context, r *runner, p *plan, name string) error {
 	p.include(preflight.OtherDatabases(f.primary))
 	if unready := checkConvertible(f); unready != nil {
 		p.include(preflight.MultiKeyCommands(f.primary, f.servers()))
-		p.include(preflight.PlainBus(f.servers()))
+		p.caution(preflight.PlainBus(f.servers()))
 		for _, note := range p.notes {
 			r.ui.Say("Note: %s", note)
 		}

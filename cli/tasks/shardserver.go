@@ -80,7 +80,7 @@ func checkStartedAsShard(servers []*remote.Node) error {
 // checkBusPorts tries to connect to each server's cluster bus port. A failure only makes the task ask the operator for
 // confirmation, as a firewall may open those ports to the servers alone. So does a bus that lacks TLS.
 func checkBusPorts(r *runner, p *plan, servers []*remote.Node) {
-	p.include(preflight.PlainBus(servers))
+	p.caution(preflight.PlainBus(servers))
 	var closed []string
 	for _, n := range servers {
 		address := net.JoinHostPort(n.Target.Host, n.Info["shard_bus_port"])

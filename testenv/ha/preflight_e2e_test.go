@@ -63,7 +63,7 @@ func TestTasksLookBeforeSlotsMove(t *testing.T) {
 	named(false, op.succeeds("rebalance", "--yes"))
 
 	op.ask(two, "ACL", "SETUSER", "late")
-	op.fails("the user late of two is missing", "shard", "remove", "two")
+	op.prints("the user late of two is missing", "shard", "remove", "two", "--dry-run")
 
 	op.ask(two, "FLUSHALL")
 	out, err := exec.CommandContext(t.Context(), testenv.Ours.Tool(t, "valkey-check-aof"), "--before-flush", "last",
