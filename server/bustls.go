@@ -1,6 +1,6 @@
 package server
 
-// switchBusTLS applies a change of tls-cluster. The links of the bus are made anew, since they would keep their old
+// switchBusTLS applies a change of tls-cluster. The links of the bus are reopened, since they would keep their old
 // protocol for good, and since the directive also decides which of a node's two ports comes first in a message.
 func (s *Server) switchBusTLS() error {
 	if err := s.certificates.Update(); err != nil || s.cluster == nil {

@@ -30,7 +30,7 @@ type misfits struct {
 	// counts and databases stay small, since their subjects are only ever command names and database numbers.
 	counts    map[Misfit]int64
 	databases map[int]int64
-	// strays begins anew with the slot map, and goes on while the shard has all slots.
+	// strays starts again with the slot map, and goes on while the shard has all slots.
 	strays strays
 }
 
