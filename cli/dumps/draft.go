@@ -12,7 +12,7 @@ import (
 	"valkey/internal/vfs"
 )
 
-// Draft is a temporary file that install renames to its final name, so that the file appears complete or not at all.
+// Draft is a temporary file that Install renames to its final name, so that the file appears complete or not at all.
 type Draft struct {
 	*os.File
 	// Final is the final name.
@@ -63,7 +63,7 @@ func NewDraft(name string) (*Draft, error) {
 	if err != nil {
 		return nil, err
 	}
-	_ = syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) // Without flock, install still detects another writer.
+	_ = syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) // Without flock, Install still detects another writer.
 	return &Draft{File: f, Final: name}, nil
 }
 

@@ -44,7 +44,7 @@ func (n SavedNode) findFile(folder string) string {
 	return n.File(folder, "valkey")
 }
 
-// WriteLayout creates folder with a layoutFile, so that the replaced data saved there can be restored in turn.
+// WriteLayout creates folder with a LayoutFile, so that the replaced data saved there can be restored in turn.
 func WriteLayout(folder string, layout []SavedNode) error {
 	if err := os.Mkdir(folder, 0o700); err != nil {
 		return err

@@ -59,7 +59,7 @@ func (s *Series) NewDraft() (*Draft, error) {
 	}
 }
 
-// KeptName returns a new name for a dated backup file that no longer matches its [series], so that prune never deletes
+// KeptName returns a new name for a dated backup file that no longer matches its [Series], so that Prune never deletes
 // it.
 func KeptName(file string) string { return strings.TrimSuffix(file, ".rdb") + ".kept.rdb" }
 

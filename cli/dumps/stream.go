@@ -11,7 +11,7 @@ func Stream(out io.Writer, write func(io.Writer) error, vet func(*Dump) error) (
 	var d *Dump
 	received, sent := io.Pipe()
 	checked := make(chan error, 1)
-	go func() { // The goroutine ends with the pipe, and stream waits for it.
+	go func() { // The goroutine ends with the pipe, and Stream waits for it.
 		var err error
 		if d, err = inspect("the dump", received); err == nil {
 			_, err = io.Copy(io.Discard, received)

@@ -37,7 +37,7 @@ func (j *Job) AddPrimary(primary *remote.Node, slots *slot.Set) {
 // beganMs returns the primary's Unix time at the start of the task.
 func (t *keyTarget) beganMs() int64 { return t.before.Int("server_time_usec") / 1000 }
 
-// enter connects if necessary, updates t.info, and selects a database. It fails unless the same process is still the
+// enter connects if necessary, updates t.Info, and selects a database. It fails unless the same process is still the
 // primary. Nothing else reconnects, so no command can reach the wrong database.
 func (t *keyTarget) enter(db int) error {
 	if err := t.Refresh(); err != nil {

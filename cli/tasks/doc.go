@@ -7,10 +7,11 @@
 // (service.go). No state is kept between runs: every step is safe to repeat, and everything temporary is tied to a
 // connection or expires by itself. So a task that was killed can simply be run again.
 //
-// Each shard of a strict cluster is a fleet too. scope.go decides which shards a task covers, and the files whose names
-// begin with "strict" hold what a task does differently for them.
+// Tasks work on a list of shards, and a fleet is a list of one. A topology hides whether sentinels or the cluster bus
+// lead them (topology.go), and scope.go decides which of the sentinels' primaries a task covers. A step names the
+// shards that it affects, and only those are checked around it.
 //
-// Start reading at plan.go, then fleet.go. Each task has its own file. The tasks that add and remove shards of a strict
-// cluster begin in shards.go. The tasks for probes, hooks and playbooks have no plan, and begin in automation.go.
-// The restore of some keys begins in keyrestore.go.
+// Start reading at runner.go and plan.go, then fleet.go. Each task has its own files. The tasks that add and remove
+// shards of a strict cluster begin in shards.go. The tasks for probes, hooks and playbooks have no plan, and begin in
+// automation.go. Connections are in package remote, and dump files in package dumps.
 package tasks
