@@ -63,6 +63,9 @@ func (t *restoreTarget) checkIntent(r *runner, losesData func(*shard) bool) erro
 // lockData determines which primaries the task restores, and takes their leases.
 func lockData(ctx context.Context, r *runner) (scope, error) {
 	within, err := wholeScope(ctx, r)
+	if err != nil && within.isSharded() {
+		err = fmt.Errorf("%w\n--shard NAME restores one shard without the others", err)
+	}
 	if err != nil {
 		return within, err
 	}

@@ -71,6 +71,7 @@ func TestRestoreOfOneShard(t *testing.T) {
 
 	op.check(first.Kill(syscall.SIGKILL, first.Servers...))
 	delete(owners, "b")
+	op.fails("--shard NAME", "--primary-name", name, "restore", "all.rdb", "--yes")
 	restores("ac", "restore", "all.rdb", "--shard", name)
 	op.succeeds("backup", "alone.rdb", "--shard", name)
 	if v := op.valueIn(filepath.Join(op.Dir, "alone.rdb"), "c"); v != "saved" {
