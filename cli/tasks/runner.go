@@ -99,7 +99,8 @@ func (r *runner) clearUp(p *plan) string {
 func (r *runner) take(ctx context.Context, p *plan, i int) error {
 	s := p.steps[i]
 	if p.focus != nil && s.shards != nil {
-		p.focus = slices.Concat(p.focus, s.shards) // The previous step must have done no harm either.
+		// The previous step must have done no harm either.
+		p.focus = slices.Concat(p.focus, those(s.shards, func(name string) bool { return !p.covers(name) }))
 	} else {
 		p.focus = nil
 	}
