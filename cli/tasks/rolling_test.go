@@ -28,6 +28,8 @@ type fakeCluster struct {
 	// broken loses its link to the primary at the first restart. The sentinel shows that only if isNoticed is set.
 	broken    *remote.Node
 	isNoticed bool
+	// unwritable lists the servers that refuse writes.
+	unwritable []*remote.Node
 }
 
 func newFakeCluster(t *testing.T, shards, machines int) *fakeCluster {
@@ -61,6 +63,9 @@ func promote(servers []*remote.Node, i int) string {
 func (c *fakeCluster) isBroken(n *remote.Node) bool { return n == c.broken && len(c.restarted) > 0 }
 
 func (c *fakeCluster) asServer(shard []*remote.Node, n *remote.Node, command string) string {
+	if strings.HasPrefix(command, "SET ") && slices.Contains(c.unwritable, n) {
+		return "-MISCONF the disk is full\r\n"
+	}
 	var text strings.Builder
 	switch command {
 	case "INFO":
@@ -205,5 +210,21 @@ func TestRollingStopsForAShardThatBreaksMeanwhile(t *testing.T) {
 				t.Errorf("after restarts of %v: %v", cluster.restarted, err)
 			}
 		})
+	}
+}
+
+func TestRollingHandsBackFromAPrimaryThatTakesNoWrites(t *testing.T) {
+	for _, onBus := range []bool{false, true} {
+		cluster := newFakeCluster(t, 2, 3)
+		cluster.mu.Lock()
+		home := cluster.shards[1][0]
+		cluster.unwritable = slices.Clone(cluster.shards[1][1:])
+		cluster.mu.Unlock()
+		err := cluster.roll(onBus, settings{timeout: timeoutDefault})
+		cluster.mu.Lock()
+		if !errors.Is(err, errStalled) || cluster.shards[1][0] != home || len(cluster.restarted) != 2 {
+			t.Errorf("after restarts of %v, the primary is %s: %v", cluster.restarted, cluster.shards[1][0], err)
+		}
+		cluster.mu.Unlock()
 	}
 }
