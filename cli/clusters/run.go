@@ -129,7 +129,7 @@ func (m *manager) help([]string) error {
 	}
 	m.print("\nTasks, which also take --dry-run and --timeout:\n")
 	m.print("  restore        host:port backup_directory|dump_file [--save-to directory] [--in-place]\n")
-	m.print("                 [--keys glob] [--database db] [--delete-extra] [--set-aside]\n")
+	m.print("                 [--keys glob] [--database db] [--slots list] [--delete-extra] [--set-aside]\n")
 	m.print("  rolling        host:port --exec command [--skip host,...]\n")
 	m.print("\nThe options that begin with --cluster- are in --help.\n")
 	return nil

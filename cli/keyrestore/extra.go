@@ -26,14 +26,15 @@ func (t *keyTarget) scan(ctx context.Context, chosen *Selection, visit func(db i
 		if err != nil || !chosen.hasDB(db) {
 			continue
 		}
-		if err := own.scanDB(ctx, db, cmp.Or(string(chosen.pattern), "*"), visit); err != nil {
+		if err := own.scanDB(ctx, db, chosen, visit); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (t *keyTarget) scanDB(ctx context.Context, db int, pattern string, visit func(db int, key string) error) error {
+func (t *keyTarget) scanDB(ctx context.Context, db int, chosen *Selection, visit func(int, string) error) error {
+	pattern := cmp.Or(string(chosen.pattern), "*")
 	if err := t.enter(db); err != nil {
 		return err
 	}
@@ -44,7 +45,7 @@ func (t *keyTarget) scanDB(ctx context.Context, db int, pattern string, visit fu
 		}
 		cursor = v.Elems[0].Str
 		for _, key := range v.Elems[1].Elems {
-			if !t.slots.Has(slot.Of([]byte(key.Str))) {
+			if name := []byte(key.Str); !t.slots.Has(slot.Of(name)) || !chosen.hasSlotOf(name) {
 				continue
 			}
 			if err := visit(db, key.Str); err != nil {

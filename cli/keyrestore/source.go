@@ -2,62 +2,12 @@ package keyrestore
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"strconv"
 
 	"valkey/cli/dumps"
-	"valkey/internal/glob"
 	"valkey/internal/slot"
 	"valkey/store/rdb"
 )
-
-// Selection is the keys that --keys and --database choose.
-type Selection struct {
-	// pattern is nil for every key.
-	pattern []byte
-	db      int
-	oneDB   bool
-}
-
-// SetPattern takes the value of --keys.
-func (s *Selection) SetPattern(value string) error {
-	if value == "" || s.pattern != nil {
-		return errors.New("--keys takes one pattern, such as 'session:*'")
-	}
-	s.pattern = []byte(value)
-	return nil
-}
-
-// SetDatabase takes the value of --database.
-func (s *Selection) SetDatabase(value string) (err error) {
-	if s.db, err = strconv.Atoi(value); err != nil || s.db < 0 || s.oneDB {
-		return errors.New("--database takes the number of one database")
-	}
-	s.oneDB = true
-	return nil
-}
-
-// Given reports whether either option has been set.
-func (s *Selection) Given() bool { return s.pattern != nil || s.oneDB }
-
-func (s *Selection) hasDB(db int) bool { return !s.oneDB || db == s.db }
-
-// has matches as SCAN does, for which * includes the empty key.
-func (s *Selection) has(db int, key []byte) bool {
-	return s.hasDB(db) && (s.pattern == nil || string(s.pattern) == "*" || glob.Match(s.pattern, key))
-}
-
-func (s Selection) String() string {
-	text := "the keys"
-	if s.pattern != nil {
-		text += fmt.Sprintf(" %q", s.pattern)
-	}
-	if s.oneDB {
-		text += fmt.Sprintf(" in database %d", s.db)
-	}
-	return text
-}
 
 // ErrPartial returns the error for a dump of some keys that is used as if it had all.
 func ErrPartial(name string) error {

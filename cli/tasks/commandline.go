@@ -93,7 +93,7 @@ func IsTask(words []string) bool {
 func NeedsNoSentinel(words []string) bool {
 	selects := func(word string) bool {
 		name, _, _ := strings.Cut(word, "=")
-		return name == "--keys" || name == "--database" || name == "--set-aside"
+		return name == "--keys" || name == "--database" || name == "--slots" || name == "--set-aside"
 	}
 	name, rest := find(words)
 	return asksForHelp(rest) || strings.HasPrefix(name, "set-aside") ||

@@ -36,7 +36,7 @@ func planKeyRestore(ctx context.Context, r *runner, name string) (_ *plan, err e
 	case r.shell.Narrowed:
 		return nil, errors.New("-n and --pattern do not choose what is restored: use only --database and --keys")
 	case r.opts.inPlace:
-		return nil, errors.New("--in-place replaces all data, so it excludes --keys and --database")
+		return nil, errors.New("--in-place replaces all data, so it excludes --keys, --database and --slots")
 	}
 	k := &keyRestore{runner: r}
 	if k.places, err = choosePlaces(r, name, ".rdb"); err != nil {

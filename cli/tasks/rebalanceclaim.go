@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"valkey/cli/keyrestore"
 	"valkey/internal/slot"
 )
 
@@ -35,6 +36,9 @@ func (t *reshaping) distribute(p *plan, shares []share, unowned *slot.Set) {
 		hidden := commonSlots(unowned, s.slotMap.slots(slotSuperseded, slotPrepared))
 		shares[i].slots.Join(hidden)
 		unowned = unowned.Without(hidden)
+	}
+	if !unowned.Empty() {
+		p.note("to bring the lost keys back from a backup, run restore FILE --slots %s", keyrestore.SlotsValue(unowned))
 	}
 	nobody := share{slots: *unowned, leaving: true}
 	for _, tr := range planTransfers(append(slices.Clone(shares), nobody), false) {

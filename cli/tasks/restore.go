@@ -15,7 +15,8 @@ import (
 )
 
 const (
-	restoreOptions = "--yes --save-to --no-save --in-place --max-stall --keys --database --delete-extra --set-aside"
+	restoreOptions = "--yes --save-to --no-save --in-place --max-stall --keys --database --slots " +
+		"--delete-extra --set-aside"
 	// pauseSeconds is the duration of the failover pause. The task keeps renewing it, so it bounds how long failovers stay
 	// paused if the task is killed.
 	pauseSeconds = 60

@@ -170,6 +170,8 @@ func table() options.Table[settings] {
 			Set: func(s *settings, value string) error { return s.selection.SetPattern(value) }},
 		{Names: "--database", Value: "<db>", Text: "restore: only the keys of this database.",
 			Set: func(s *settings, value string) error { return s.selection.SetDatabase(value) }},
+		{Names: "--slots", Value: "<first-last,...>", Text: "restore: like --keys, for the keys of these hash slots.",
+			Set: func(s *settings, value string) error { return s.selection.SetSlots(value) }},
 		{Names: "--delete-extra", Text: "restore, with --keys or --database: also delete the chosen keys that FILE lacks.",
 			Set: options.Switch(func(s *settings) { s.deleteExtra = true })},
 		{Names: "--set-aside", Text: "restore, with --keys or --database: FILE is a name from set-aside list.",

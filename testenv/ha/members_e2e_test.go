@@ -117,15 +117,20 @@ func TestShardIsForgottenAndThenDies(t *testing.T) {
 	op.succeeds("shard", "add", second.Name(), second.Servers[2].Addr, second.Servers[1].Addr, second.Servers[0].Addr)
 	c.Settle(t)
 	wantReply(t, second.Settle(t), "old", "GET", highKey)
+	op.succeeds("backup", "all.rdb")
+	op.ask(op.Settle(t), "MSET", lowKey, "new", "{"+lowKey+"}2", "new")
 	op.fails("is not dead", "shard", "remove", second.Name(), "--dead", "--yes")
 
 	op.check(second.Kill(syscall.SIGKILL, second.Servers...))
 	op.fails("--dead gives up the keys of 8192 slots", "shard", "remove", second.Name(), "--yes")
 	op.fails("add --yes", "shard", "remove", second.Name(), "--dead")
-	op.succeeds("shard", "remove", second.Name(), "--dead", "--yes")
+	op.prints("--slots 8192-16383", "shard", "remove", second.Name(), "--dead", "--yes")
 	c.Shards = c.Shards[:1]
 	c.Settle(t)
 	wantReply(t, op.Settle(t), "OK", "SET", highKey, "new", "NX")
+	op.succeeds("restore", "all.rdb", "--slots", "8192-16383", "--delete-extra", "--yes")
+	wantReply(t, op.Settle(t), "old", "GET", highKey)
+	wantReply(t, op.Settle(t), "[new new]", "MGET", lowKey, "{"+lowKey+"}2")
 	for _, n := range op.Servers {
 		wantReply(t, n, "cluster_known_nodes:3", "CLUSTER", "INFO")
 	}
