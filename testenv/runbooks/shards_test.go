@@ -189,8 +189,8 @@ func removeDeadShard(s *site) {
 	dead := s.servers(secondShard)
 	s.lose(dead...)
 	s.desk.repeat("shard-unserved", "fleet status")
-	s.desk.run(s.page.block("--dead"))
-	s.app.model.revert(monday, func(k key) bool { return lost(k) || monday[k] != "" })
+	s.desk.prints("--slots 8192-16383", s.page.block("--dead"))
+	s.app.model.revert(monday, lost)
 	for _, server := range dead {
 		wantForgotten(s, server.machine)
 	}
