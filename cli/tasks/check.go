@@ -9,6 +9,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"time"
 
 	"valkey/cli/client"
 	"valkey/cli/remote"
@@ -16,6 +17,9 @@ import (
 	"valkey/cli/retry"
 	"valkey/cli/sentinels"
 )
+
+// checkAgainAfter is the pause before check looks again at a gap that may be passing.
+const checkAgainAfter = 300 * time.Millisecond
 
 var errGaps = errors.New("the rehearsal has found gaps")
 
@@ -33,9 +37,8 @@ type rehearsed struct {
 	unfit   []string
 	untried []string
 
-	// cluster and clusterWarnings are the id and the warnings of the strict cluster of which the primary is a shard, if
-	// any.
-	cluster, clusterWarnings string
+	// cluster is the id of the strict cluster of which the primary is a shard, if any.
+	cluster string
 }
 
 // gap is one failure that a rehearsal has found, as the sentinel words it.
@@ -59,7 +62,7 @@ func planCheck(_ context.Context, r *runner, _ []string) (*plan, error) {
 	}
 	return &plan{direct: func(ctx context.Context) error {
 		var failed error
-		clusters := map[string]string{} // the warnings of strict clusters, by cluster id
+		clusters := map[string]string{} // the name of a shard of each strict cluster, by cluster id
 		for i, name := range names {
 			if ctx.Err() != nil {
 				return report.ErrInterrupted
@@ -76,20 +79,34 @@ func planCheck(_ context.Context, r *runner, _ []string) (*plan, error) {
 				failed = errGaps
 			}
 			if found.cluster != "" {
-				clusters[found.cluster] = cmp.Or(found.clusterWarnings, clusters[found.cluster])
+				clusters[found.cluster] = name
 			}
 		}
 		for _, id := range slices.Sorted(maps.Keys(clusters)) {
 			if checkRoutes(ctx, r, id) {
 				failed = errGaps
 			}
-			if clusters[id] != "" {
-				r.ui.Say("\nGap: in the cluster %s, %s", id, clusters[id])
+			if err := checkClusterWarnings(ctx, r.dir, clusters[id]); err != nil {
+				r.ui.Say("\nGap: in the cluster %s, %v", id, err)
 				failed = errGaps
 			}
 		}
 		return failed
 	}}, nil
+}
+
+// checkClusterWarnings fails with the sentinels' warnings about the cluster of a shard, unless they end within
+// briefTrouble. The sentinels compare the shards only once a second, so they lag behind a repair.
+func checkClusterWarnings(ctx context.Context, d *directory, shard string) error {
+	for began := time.Now(); ; time.Sleep(checkAgainAfter) {
+		v, err := d.latestView(shard)
+		switch warnings := v.record["cluster-warnings"]; {
+		case err != nil || warnings == "":
+			return err
+		case time.Since(began) > briefTrouble || ctx.Err() != nil:
+			return errors.New(warnings)
+		}
+	}
 }
 
 // rehearse sends SENTINEL REHEARSE to all sentinels concurrently, since each may spend seconds waiting on a firewall.
@@ -110,7 +127,7 @@ func rehearse(r *runner, name string) (*rehearsed, error) {
 	}
 	asking.Wait()
 	found := &rehearsed{name: name, primary: addressOf(v.record)}
-	found.cluster, found.clusterWarnings = v.record["shard-cluster"], v.record["cluster-warnings"]
+	found.cluster = v.record["shard-cluster"]
 	for i, s := range all {
 		found.add(s, replies[i], errs[i])
 	}

@@ -46,7 +46,7 @@ func checkRoutes(ctx context.Context, r *runner, id string) (hasGaps bool) {
 	began := time.Now()
 	c := followRoutes(r.dir, id)
 	for tries := 1; len(c.gaps) > 0 && ctx.Err() == nil && (tries == 1 || time.Since(began) < briefTrouble); tries++ {
-		time.Sleep(routesAgainAfter)
+		time.Sleep(checkAgainAfter)
 		again := followRoutes(r.dir, id)
 		maps.DeleteFunc(c.gaps, func(problem string, _ []*remote.Node) bool { return again.gaps[problem] == nil })
 	}
@@ -65,8 +65,6 @@ func checkRoutes(ctx context.Context, r *runner, id string) (hasGaps bool) {
 	}
 	return len(c.gaps) > 0
 }
-
-const routesAgainAfter = 300 * time.Millisecond
 
 func followRoutes(d *directory, id string) *routeCheck {
 	c := &routeCheck{
