@@ -1,6 +1,8 @@
 package persist
 
 import (
+	"fmt"
+
 	"valkey/server/cluster/routing"
 	"valkey/server/cluster/slotjob"
 	"valkey/server/cluster/slotmap"
@@ -39,6 +41,18 @@ func (s *server) slotMap() *slotmap.Map {
 
 // HasSlotMap reports whether the data is that of a strict cluster's shard.
 func (s *server) HasSlotMap() bool { return s.slotMap() != nil }
+
+// CheckSameShard fails if a full sync with the given header would replace this shard's keys by another shard's. Strict
+// mode alone would allow that after a FORCE in the other shard.
+func (s *Storage) CheckSameShard(head snapshot.Head) error {
+	own := s.slotMap()
+	offered, _ := slotmap.Parse(head.SlotMap) // Without a readable map, the load judges the snapshot.
+	if own == nil || offered.Shard == "" || offered.Shard == own.Shard || s.Keys() == 0 {
+		return nil
+	}
+	return fmt.Errorf("this server has keys of the shard %s, and its primary belongs to the shard %s", own.Shard,
+		offered.Shard)
+}
 
 // readSlotMap returns a snapshot's slot map, or nil if it has none. A standalone server may load a shard's dump, and
 // ignores the map. Other servers in strict or cluster mode refuse the dump unless they are shards, since they would

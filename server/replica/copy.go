@@ -68,12 +68,20 @@ func (f *primaryLink) replaceData(p *link.Payload) error {
 	})
 }
 
+// strayStays is how long a replica stays connected to another shard's primary, so that the sentinels find it there and
+// send it to its own.
+const strayStays = 2 * syncset.Lease
+
 // examine checks the snapshot's header, so that a snapshot that must not replace the data is refused before it is
 // received. The returned reader yields the whole snapshot, including the header.
 func (f *primaryLink) examine(copied io.Reader) (io.Reader, snapshot.Head, error) {
 	copied, head, broken := snapshot.Look(copied)
 	var stay time.Duration
 	err := f.locked(func() (err error) {
+		if err := f.r.Storage.CheckSameShard(head); err != nil {
+			stay = strayStays
+			return err
+		}
 		stay, err = f.r.Strict.Examine(head.SyncSet, head.SyncAncestry, f.answer.Offset)
 		if err != nil {
 			return cmp.Or(broken, err)

@@ -55,6 +55,8 @@ type Head struct {
 	// SyncSet is the last in-sync set in the data, or "".
 	SyncSet      string
 	SyncAncestry string
+	// SlotMap is that of a strict cluster's shard, or "".
+	SlotMap string
 
 	LastDB int
 	// Types lists the value types of the writer's modules, separated by spaces.
@@ -111,6 +113,8 @@ func (h *Head) take(name, text string) {
 		h.SyncSet = text
 	case SyncAncestry:
 		h.SyncAncestry = text
+	case rdb.AuxSlotMap:
+		h.SlotMap = text
 	case SecondID:
 		h.SecondID = text
 	case SecondOffset:

@@ -42,8 +42,12 @@ func (m *Mode) Examine(record, ancestry string, offset int64) (stay time.Duratio
 	if m.rules.Welcomes(offered, own) {
 		return 0, nil
 	}
+	remedy := "Set min-sync-replicas 0 to take it"
+	if m.Engine.Clustered() { // A shard cannot leave strict mode.
+		remedy = "SENTINEL CKQUORUM names the way out"
+	}
 	m.Log.Warn().Str("offered", offered.Position().String()).Str("own", own.Position().String()).
-		Msg("Strict mode refuses a full sync that may lack acknowledged writes. Set min-sync-replicas 0 to take it")
+		Msg("Strict mode refuses a full sync that may lack acknowledged writes. " + remedy)
 	return m.rules.StaysListed(offered, own), fmt.Errorf("strict mode keeps the data at %s, and refuses a copy at %s",
 		own.Position(), offered.Position())
 }
