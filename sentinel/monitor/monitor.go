@@ -66,6 +66,7 @@ func New(c Config, now time.Duration) *Monitor {
 	r.world = observe.NewWorld(e, r.upgrade)
 	m := &Monitor{world: r.world, registry: r, watches: map[string]*watch{}, caller: rollcall.NewCaller(r.world)}
 	m.census = &census{watches: m.watches, clusters: map[string]*cluster{}}
+	m.world.FleetOfShard = m.fleetOfShard
 	m.tilt = newTilt(m.world, m.touchAll)
 	for _, s := range c.Primaries {
 		m.watch(s).registration.templated = c.Templated
@@ -147,6 +148,15 @@ func (m *Monitor) watch(s Settings) *watch {
 func (m *Monitor) inOrder() []*watch {
 	byName := func(a, b *watch) int { return strings.Compare(a.fleet.Name, b.fleet.Name) }
 	return slices.SortedFunc(maps.Values(m.watches), byName)
+}
+
+func (m *Monitor) fleetOfShard(id string) *observe.Fleet {
+	for _, w := range m.inOrder() {
+		if agreed := w.fleet.Agreed; agreed != nil && agreed.Shard.ID == id {
+			return w.fleet
+		}
+	}
+	return nil
 }
 
 // touchAll schedules the monitor's checks of every primary to run in the current Step.

@@ -3,8 +3,10 @@
 package ha_test
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -104,6 +106,38 @@ func TestCopiedNodeGetsItsOwnID(t *testing.T) {
 	})
 	wantReply(t, original, id, "CLUSTER", "MYID")
 	c.Settle(t)
+}
+
+// TestShardsExchangeAddresses lets each server return with the disk of its counterpart in the other shard.
+func TestShardsExchangeAddresses(t *testing.T) {
+	t.Parallel()
+	op, c := startRecordedCluster(t, 2)
+	first, second := c.Shards[0], c.Shards[1]
+	for _, f := range c.Shards {
+		op.check(f.Kill(syscall.SIGKILL, f.Servers...))
+	}
+	for i, a := range first.Servers {
+		for _, name := range []string{"appendonlydir", "nodes.conf"} {
+			here, there := op.file(a, name), op.file(second.Servers[i], name)
+			op.check(errors.Join(os.Rename(here, here+"~"), os.Rename(there, here), os.Rename(here+"~", there)))
+		}
+	}
+	first.Servers, second.Servers = second.Servers, first.Servers
+	for _, f := range c.Shards {
+		op.check(f.Start(f.Servers...))
+	}
+	c.Settle(t)
+	wantReply(t, first.Settle(t), "old", "GET", lowKey)
+	wantReply(t, second.Settle(t), "old", "GET", highKey)
+
+	stray := first.Servers[slices.IndexFunc(first.Servers, func(n *ha.Node) bool { return n != first.Settle(t) })]
+	other := second.Settle(t)
+	op.check(op.Kill(syscall.SIGKILL, op.Sentinels...))
+	op.ask(stray, "REPLICAOF", "127.0.0.1", other.Port())
+	testenv.Eventually(t, testenv.Patience, "the refusal of the other shard's data", func() bool {
+		return strings.Contains(op.read(first.Log(stray)), "its primary belongs to the shard")
+	})
+	wantReply(t, stray, "["+lowKey+"]", "KEYS", "*")
 }
 
 func TestShardIsForgottenAndThenDies(t *testing.T) {

@@ -136,6 +136,8 @@ func (o *Owner) list() {
 		} else if answers && o.isDownstream(c) {
 			s.Unrelated = &c.Report
 		}
+		s.FormerAddr = c.FormerAddr()
+		s.Optional = s.Optional || c.Displaced()
 		s.SeenSince = c.StateSince
 		s.AskedAt = c.ReportAsked
 		s.Loading = c.Informed() && c.Loading

@@ -1,6 +1,7 @@
 package insync
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -12,6 +13,8 @@ import (
 // Server is what the rules of strict mode know about one server. [Owner] derives it from the server's reports and INFO.
 type Server struct {
 	Addr ledger.Addr
+	// FormerAddr is the address that the server has left to another shard's server, or zero.
+	FormerAddr ledger.Addr
 	// Report is the server's last strict-mode report, however old. Report.Run is "" if there is none.
 	Report syncset.Report
 	// Answers is set if the server has lately sent a report, or replied that it does not know strict mode.
@@ -120,10 +123,11 @@ func (v *Situation) process(run string) *Server {
 	return v.find(func(s *Server) bool { return run != "" && s.Report.Run == run })
 }
 
-// at returns the server at the address of m, or nil.
+// at returns the server at the address of m, or the one that is known to have left it, or nil.
 func (v *Situation) at(m syncset.Member) *Server {
 	a, ok := ledger.AddrOf(m)
-	return v.find(func(s *Server) bool { return ok && v.Same(s.Addr, a) })
+	moved := v.find(func(s *Server) bool { return ok && v.Same(s.FormerAddr, a) })
+	return cmp.Or(moved, v.find(func(s *Server) bool { return ok && v.Same(s.Addr, a) }))
 }
 
 func (v *Situation) find(match func(*Server) bool) *Server {

@@ -7,8 +7,6 @@ import (
 	"slices"
 
 	"valkey/frontend/shardlist"
-	"valkey/frontend/syncset"
-	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor/observe"
 )
 
@@ -28,7 +26,7 @@ func (d *Directory) Updated(fleets []*observe.Fleet) *Directory {
 			continue
 		}
 		for _, recorded := range f.Agreed.Shard.Servers {
-			s := serverAt(f, recorded.Address)
+			s := f.ServerAt(recorded.Address)
 			if s != nil && isRunning(s) && nodeID(s) == recorded.NodeID && next.holders[recorded.NodeID] == nil {
 				next.add(recorded.NodeID, s)
 			}
@@ -71,15 +69,6 @@ func belongs(f *observe.Fleet) bool {
 		return false
 	}
 	return f.Shard().Owned > 0 || 2*len(f.Agreed.Watchers) > len(f.Standing.Members)
-}
-
-// serverAt returns the server of f at an address of an in-sync set, or nil.
-func serverAt(f *observe.Fleet, address string) *observe.Server {
-	a, _ := ledger.AddrOf(syncset.Member{Address: address}) // A malformed address matches no server.
-	if f.Same(a, f.Primary.Addr) {
-		return f.Primary
-	}
-	return f.Replica(a)
 }
 
 func isRunning(s *observe.Server) bool { return s.Informed() && !s.Loading && !s.Gone() }

@@ -9,5 +9,7 @@
 //	does not reach a listed node      meets it at the listed address
 //	has the ID of a listed node       draws a new ID
 //
+// The records also let package observe recognize a server that has another shard's address (observe/displaced.go).
+//
 // Repairs only add. A shard that the sentinels have been told to forget stays on the bus, and keeps serving.
 package members

@@ -69,7 +69,7 @@ func (r *Registrar) servers(shard string) []shardlist.Server {
 	set := f.Agreed.Sync.Set
 	var seen []shardlist.Server
 	for _, m := range set.Members {
-		if s := serverAt(f, m.Address); s != nil && r.isFresh(s) && s.Profile.Shard.ID == shard && nodeID(s) != "" {
+		if s := f.ServerAt(m.Address); s != nil && r.isFresh(s) && s.Profile.Shard.ID == shard && nodeID(s) != "" {
 			seen = append(seen, shardlist.Server{NodeID: nodeID(s), Address: m.Address})
 		}
 	}
@@ -77,7 +77,7 @@ func (r *Registrar) servers(shard string) []shardlist.Server {
 		if slices.ContainsFunc(set.Members, func(m syncset.Member) bool { return m.Address == old.Address }) {
 			return slices.ContainsFunc(seen, func(s shardlist.Server) bool { return s.Address == old.Address && s != old })
 		}
-		return serverAt(f, old.Address) == nil || hasNode(seen, old.NodeID)
+		return f.ServerAt(old.Address) == nil || hasNode(seen, old.NodeID)
 	}
 	servers := slices.DeleteFunc(slices.Clone(f.Agreed.Shard.Servers), isOutdated)
 	for _, s := range seen {

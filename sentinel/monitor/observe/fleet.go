@@ -16,6 +16,7 @@ import (
 	"strconv"
 	"time"
 
+	"valkey/frontend/syncset"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor/env"
 	"valkey/sentinel/warning"
@@ -165,6 +166,15 @@ func (f *Fleet) InContact(ids ...string) (n int) {
 		}
 	}
 	return n
+}
+
+// ServerAt returns the server at an address as in-sync sets spell it, or nil.
+func (f *Fleet) ServerAt(address string) *Server {
+	a, _ := ledger.AddrOf(syncset.Member{Address: address}) // A malformed address matches no server.
+	if f.Same(a, f.Primary.Addr) {
+		return f.Primary
+	}
+	return f.Replica(a)
 }
 
 // NewServer creates a server and its link, without adding it to the fleet's lists. role is assumed until its first

@@ -61,8 +61,9 @@ func (s *Server) closeLiveness() {
 	}
 }
 
-// Silent reports whether the server has owed a reply to PING for down-after, or is [Server.lifeless].
-func (s *Server) Silent() bool { return s.Instance.Silent() || s.lifeless() }
+// Silent reports whether the server has owed a reply to PING for down-after, is [Server.lifeless], or has lost its
+// address to another shard.
+func (s *Server) Silent() bool { return s.displaced || s.Instance.Silent() || s.lifeless() }
 
 // ShowsLife reports whether the liveness connection worked when the engine last answered. Otherwise its silence proves
 // nothing, and down-after applies.

@@ -45,7 +45,7 @@ func (s *Server) Instruct(o syncset.Order, period time.Duration) {
 	if o.Verb == syncset.Claim || o.Verb == syncset.Choose {
 		number = o.Claim
 	}
-	if !s.Up() || s.Full() {
+	if !s.Up() || s.Full() || s.displaced {
 		return
 	}
 	isNews := s.sentAt == 0 || !number.IsZero() && number != s.sent
@@ -84,6 +84,8 @@ func (s *Server) reported(r Reply, asked time.Duration) {
 		s.Report, s.ReportAsked = syncset.Report{}, asked
 	case err != nil:
 		s.note(Reporting, r.Text)
+	case s.mayBeOfOtherShard():
+		s.InfoSent = 0
 	default:
 		before := s.Report
 		s.Report = report

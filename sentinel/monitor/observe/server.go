@@ -77,6 +77,8 @@ type Server struct {
 	// deposed marks a replaced primary while the group still uses the oldest record format (level 1), which cannot list
 	// deposed primaries.
 	deposed bool
+	// displaced is set if the last INFO from this address was that of another shard's server.
+	displaced bool
 	// refusedAt is when Troubles[Ordering] was last set.
 	refusedAt time.Duration
 	// busy is set if the last reply to PING was BUSY, because a script is running.
@@ -146,7 +148,7 @@ func (s *Server) lastAnswer() time.Duration { return max(s.LastGood, s.InfoAt) }
 // Gone reports whether the server is down because it is silent or has crashed. A server that is down for another reason
 // may still take writes.
 func (s *Server) Gone() bool {
-	return s.Down() && (s.Silence() >= s.Fleet.Config.DownAfter || s.lifeless() || s.Refusing())
+	return s.Down() && (s.Silence() >= s.Fleet.Config.DownAfter || s.lifeless() || s.Refusing() || s.displaced)
 }
 
 // MayReturn reports whether the server is gone, and nothing shows that its process has ended.
@@ -239,11 +241,17 @@ func (s *Server) informed(r Reply, asked time.Duration) {
 		s.note(AskingInfo, r.Text)
 		return
 	}
-	s.InfoText = r.Text
-	if len(r.Text) > infoBytesMax {
-		s.InfoText = strings.Clone(r.Text[:infoBytesMax])
+	text := r.Text
+	if len(text) > infoBytesMax {
+		text = strings.Clone(text[:infoBytesMax])
 	}
-	s.read(s.InfoText)
+	s.read(text)
+	if home := f.otherShardOf(&s.Info); home != nil {
+		s.Info = before
+		s.handTo(home)
+		return
+	}
+	s.InfoText, s.displaced = text, false
 	s.InfoAt = f.Now
 	s.InfoAsked = asked
 	s.trackAcks(before.acks)

@@ -21,6 +21,8 @@ type World struct {
 	Sentinels map[string]*Sentinel
 	// LevelHeard is called when another sentinel has said which level (format version) of ledger records it can read.
 	LevelHeard func()
+	// FleetOfShard returns the watched fleet that the ledger has as the shard id of a strict cluster, or nil.
+	FleetOfShard func(id string) *Fleet
 
 	// fileBytes is an upper bound on the size of the configuration file's lines for all known servers and sentinels.
 	fileBytes int
