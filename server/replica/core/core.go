@@ -67,8 +67,10 @@ type Replica struct {
 	// brief counts the consecutive streams that ended within retryRefused of their connection attempt. In strict mode,
 	// failed handshakes count too.
 	brief int
-	// copies counts the snapshots that were loaded since a stream last ran for steadyAfter.
-	copies int
+	// copies counts the snapshots that were loaded since a stream last ran for steadyAfter. All were of the history
+	// copiedID: a restore begins another one, and needs a full sync from every healthy replica.
+	copies   int
+	copiedID string
 	// streamAt is when the latest stream began.
 	streamAt time.Duration
 
@@ -127,7 +129,7 @@ func (r *Replica) Step(ev Event, own Own, now time.Duration) []Action {
 	case Copied:
 		r.legacy = r.legacy || r.copy.ID == ""
 		r.resumes = !r.legacy
-		r.copies++
+		r.countCopy()
 	case Streams:
 		r.streamAt = now
 		r.guard = lossGuard{followed: true}

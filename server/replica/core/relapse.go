@@ -5,7 +5,7 @@ import "time"
 const (
 	// steadyAfter is how long a stream has to last to show that the full sync before it has brought the replica in sync.
 	steadyAfter = 10 * time.Second
-	// copiesMax is how many full syncs in a row may be a coincidence, such as a restore right after the replica's start.
+	// copiesMax is how many full syncs in a row may be a coincidence.
 	copiesMax = 2
 )
 
@@ -15,4 +15,11 @@ func (r *Replica) Relapses(now time.Duration) bool { return r.copies > copiesMax
 
 func (r *Replica) isSteady(now time.Duration) bool {
 	return r.state == Connected && now-r.streamAt >= steadyAfter
+}
+
+func (r *Replica) countCopy() {
+	if r.copy.ID != r.copiedID {
+		r.copies, r.copiedID = 0, r.copy.ID
+	}
+	r.copies++
 }

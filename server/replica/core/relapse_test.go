@@ -34,3 +34,14 @@ func TestRelapsesEndWithASteadyStream(t *testing.T) {
 		}
 	}
 }
+
+func TestRestoresAreNoRelapse(t *testing.T) {
+	r := core.New("a:1", false)
+	for n, history := range []string{"first", "second", "third", "third", "third"} {
+		r.Step(core.Answered{Verdict: core.FullCopy, Place: core.Position{ID: history}}, core.Own{}, time.Second)
+		r.Step(core.Copied{}, core.Own{}, time.Second)
+		if got := r.Relapses(time.Second); got != (n == 4) {
+			t.Errorf("after %d full syncs, Relapses is %t", n+1, got)
+		}
+	}
+}
