@@ -48,6 +48,14 @@ func (a *admission) admits(l *link, m *wire.Message) bool {
 	case known == nil && !n.settings.Strict && a.foreign(m):
 		a.warn("The node %s at %s:%d belongs to another cluster and is ignored: joining the two would delete keys. To add "+
 			"it to this one, move its data and run CLUSTER RESET on it.", m.Sender, at.IP, at.Port)
+	case known != nil && isSameBus(at, known.listed) && !isSameBus(at, known.wireAddress()):
+		// A clone that the sentinels do not watch may have taken the member's place during a restart.
+		known.rival = wire.Address{}
+		n.bus.close(known.in)
+		n.membership.move(known, at)
+		return true
+	case known != nil && !isSameBus(at, known.listed) && known.answersWhereListed(n.now.Ms):
+		// The member's links may still be coming up. If it has really moved, its next dial is admitted.
 	case known != nil && at != known.wireAddress() && (known.linked() || known.doubted()):
 		a.doubt(known, at)
 	default:

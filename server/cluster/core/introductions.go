@@ -4,6 +4,7 @@ import (
 	"hash/fnv"
 
 	"valkey/frontend/shardlist"
+	"valkey/internal/clock"
 	"valkey/server/cluster/slotmap"
 	"valkey/server/cluster/wire"
 )
@@ -11,18 +12,29 @@ import (
 // This file lets the sentinels of a strict cluster repair the roster. Gossip cannot do that when no address in it is
 // right, or when two servers have one ID.
 
-// introduce meets each of nodes that is unknown, or is not reached at another address. A link that works is never
-// given up, since the sentinels may reach a server by another route than the nodes do.
+// introduce meets each of nodes that is unknown, or is not reached at another address. A link that works stays, since
+// the sentinels may reach a server by another route than the nodes do. It ends only if the same ID also calls from the
+// listed address; see [admission.admits].
 func (s *membership) introduce(nodes []shardlist.Node) {
 	for _, node := range nodes {
 		at := wire.Address{IP: node.Client.Addr().String(), Port: int(node.Client.Port()), BusPort: int(node.BusPort)}
 		_, banned := s.bans[node.ID]
 		m := s.n.directory.listedAs(node.ID)
-		hasMoved := m != nil && !m.reached() && (m.IP != at.IP || m.BusPort != at.BusPort)
+		if m != nil && m.id == node.ID {
+			m.listed = at
+		}
+		hasMoved := m != nil && !m.reached() && !isSameBus(m.wireAddress(), at)
 		if m == nil && !banned || hasMoved {
 			s.meet(at)
 		}
 	}
+}
+
+func isSameBus(a, b wire.Address) bool { return a.IP == b.IP && a.BusPort == b.BusPort }
+
+// answersWhereListed reports whether m has been heard at the sentinels' address for it a moment ago.
+func (m *member) answersWhereListed(nowMs clock.Instant) bool {
+	return m.in != nil && isSameBus(m.wireAddress(), m.listed) && nowMs-m.heardMs < justLostMs
 }
 
 // listedAs returns the member that the ID of a [shardlist.Node] means, or nil.

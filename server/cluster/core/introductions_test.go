@@ -11,11 +11,13 @@ import (
 	"valkey/server/cluster/topology"
 )
 
-// introduce plays the sentinels: it sends all machines the list of all, once a second, until each knows exactly those.
+// introduce plays the sentinels: it sends the shards' servers the list of them, once a second, until each knows
+// exactly those.
 func (w *strictWorld) introduce(what string) {
 	w.t.Helper()
 	var nodes []shardlist.Node
-	for _, m := range w.machines {
+	servers := slices.Concat(w.shards...)
+	for _, m := range servers {
 		client := netip.AddrPortFrom(netip.MustParseAddr(m.ip), clientPort)
 		nodes = append(nodes, shardlist.Node{ID: m.id(), Client: client, BusPort: busPort})
 	}
@@ -23,13 +25,14 @@ func (w *strictWorld) introduce(what string) {
 		isAmiss := func(other *machine) bool {
 			return !m.node.Report().Linked(other.id()) || m.view.Node(other.id()).IP != other.ip
 		}
-		return len(m.view.Nodes) == len(nodes) && !slices.ContainsFunc(w.machines, isAmiss) && w.directs(m)
+		return len(m.view.Nodes) == len(nodes) && !slices.ContainsFunc(servers, isAmiss) && w.directs(m)
 	}
-	for end := w.ms + 3*w.timeoutMs; !w.all(knowsAll); w.run(1000) {
+	isConfused := func(m *machine) bool { return !knowsAll(m) }
+	for end := w.ms + 3*w.timeoutMs; slices.ContainsFunc(servers, isConfused); w.run(1000) {
 		if w.ms > end {
 			w.fail("%s does not heal", what)
 		}
-		for _, m := range w.machines {
+		for _, m := range servers {
 			m.order(topology.Order{Verb: topology.Introduce, Nodes: nodes})
 		}
 	}
@@ -51,6 +54,15 @@ func TestIntroductionsHealTheRoster(t *testing.T) {
 		},
 		"lost nodes files": func(w *strictWorld) {
 			w.restart(w.shards[1], func(m *machine) { m.write(nil) })
+		},
+		"a stray copy that has taken a place": func(w *strictWorld) {
+			original, clone := w.shards[1][w.rand.IntN(3)], w.addMachine()
+			clone.write(original.disk)
+			clone.shard.Map, clone.change = original.shard.Map, withoutHostname
+			original.crash()
+			clone.start()
+			w.run(3000)
+			original.start()
 		},
 		"a copy that is promoted": func(w *strictWorld) {
 			original, clone := w.shards[1][w.rand.IntN(3)], w.addMachine()
@@ -110,7 +122,12 @@ func TestIntroductionByShard(t *testing.T) {
 	w.restart(w.shards[1], func(m *machine) { m.write(nil) })
 	m, older := w.shards[1][0], w.shards[0][0]
 	shard := older.shard.Map.Shard
-	at := netip.AddrPortFrom(netip.MustParseAddr(older.ip), clientPort)
+	at := netip.AddrPortFrom(netip.MustParseAddr(older.ip), clientPort+1) // This stands for its TLS port.
 	m.order(topology.Order{Verb: topology.Introduce, Nodes: []shardlist.Node{{ID: shard, Client: at, BusPort: busPort}}})
-	w.await("the shard is reached", 2000, func() bool { return m.node.Report().Linked(shard) })
+	w.await("the shard is reached", 2000, func() bool {
+		if met := m.view.Node(older.id()); met != nil && met.TCPPort != clientPort {
+			w.fail("clients are sent to port %d", met.TCPPort)
+		}
+		return m.node.Report().Linked(shard)
+	})
 }

@@ -158,6 +158,9 @@ func (s *membership) finishHandshake(l *link, known *member, m *wire.Message) (s
 		return nil, false
 	}
 	n.rename(met, m.Sender)
+	if n.settings.Strict { // Whoever introduced the node knew one of its two client ports, and not which.
+		met.setAddress(wire.Address{IP: met.IP, Port: m.Port, OtherPort: m.OtherPort, BusPort: met.BusPort})
+	}
 	met.flags = met.flags&^wire.Handshake | m.Flags&(wire.Primary|wire.Replica)
 	n.bus.adopt(met)
 	n.note(Notice, "Met node %s", met)

@@ -94,6 +94,9 @@ type member struct {
 	// displaced is set when another member has answered at this member's address, until this member moves or answers.
 	displaced bool
 
+	// listed is where the sentinels of a strict cluster last said that the member runs, or zero.
+	listed wire.Address
+
 	// rival is a second address from which a message with the member's ID has arrived. It is zero except while this node
 	// probes whether the member still answers at its known address.
 	rival wire.Address
