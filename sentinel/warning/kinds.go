@@ -158,8 +158,8 @@ var (
 	ShardMisconfigured = declare(warns, "shard-misconfigured", "a server cannot keep its shard's slot map: <servers and "+
 		"directives>", "give it cluster-enabled yes, min-sync-replicas and appendonly yes, and restart it; a fleet that is "+
 		"no longer meant to be a shard needs SENTINEL REMOVE on all sentinels, and then MONITOR")
-	OtherShard = declare(warns, "other-shard", "has the data of the shard <name>, and is made a server of that one",
-		"a new server for this shard needs a folder of its own, or a copy from this shard")
+	OtherShard = declare(warns, "other-shard", "has the data of the shard <name>, and does not count here",
+		"exchanged addresses heal by themselves; clone a new server only from its own shard")
 	BusGap = declare(warns, "bus-gap", "the cluster bus has gaps, so clients may be misdirected: <servers>",
 		"open the bus ports between all servers, and check cluster-announce-ip and tls-cluster")
 	ShardUnwatched = declare(warns, "shard-unwatched", "this sentinel hears only <n of m> shards",

@@ -3,6 +3,7 @@ package observe
 import (
 	"time"
 
+	"valkey/internal/hosts"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor/env"
 	"valkey/sentinel/warning"
@@ -47,7 +48,8 @@ func (s *Server) handTo(home *Fleet) {
 		s.Hidden = true
 		f.saver.Touch()
 	}
-	if !home.Same(s.Addr, home.Primary.Addr) && home.Inspect(s.Addr) != nil {
+	// A host name stays with its server, and leads elsewhere only until a cached answer of DNS expires.
+	if hosts.IsAddress(s.Addr.Host) && !home.Same(s.Addr, home.Primary.Addr) && home.Inspect(s.Addr) != nil {
 		home.Replica(s.Addr).Reveal()
 		home.Timer.Touch()
 	}
