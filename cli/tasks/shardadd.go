@@ -263,10 +263,14 @@ func (t *addition) join(ctx context.Context) error {
 	if err := foundShard(ctx, t.runner, t.name, "CREATE", t.cluster.id); err != nil {
 		return err
 	}
-	if err := t.wait.settle(ctx, func() error { return checkFounded(t.dir, t.name) }); err != nil {
+	// Nodes ignore a shard for a minute after its removal. So may its own, if they have been told of that.
+	patience := min(settleMax, t.wait.timeout)
+	if t.isForgotten() {
+		patience += time.Minute
+	}
+	if err := t.wait.within(ctx, patience, func() error { return checkFounded(t.dir, t.name) }); err != nil {
 		return err
 	}
-	// Nodes ignore a shard for a minute after its removal.
 	if err := t.wait.within(ctx, settleMax+time.Minute, func() error { return t.checkMet(true) }); err != nil {
 		return err
 	}
