@@ -28,6 +28,9 @@ type routeCheck struct {
 	running map[string]*remote.Node
 	// followed has the outcome of each route, so that it is tried once however many servers name it.
 	followed map[route]error
+	// failedBefore is the first try's followed. A route that fails again keeps that error, since the text of an error may
+	// differ from try to try.
+	failedBefore map[route]error
 
 	// gaps lists the servers that have each problem.
 	gaps    map[string][]*remote.Node
@@ -44,10 +47,10 @@ type route struct {
 // that lasts for briefTrouble counts, since the nodes need a moment to learn of a slot move or a failover.
 func checkRoutes(ctx context.Context, r *runner, id string) (hasGaps bool) {
 	began := time.Now()
-	c := followRoutes(r.dir, id)
+	c := followRoutes(r.dir, id, nil)
 	for tries := 1; len(c.gaps) > 0 && ctx.Err() == nil && (tries == 1 || time.Since(began) < briefTrouble); tries++ {
 		time.Sleep(checkAgainAfter)
-		again := followRoutes(r.dir, id)
+		again := followRoutes(r.dir, id, c.followed)
 		maps.DeleteFunc(c.gaps, func(problem string, _ []*remote.Node) bool { return again.gaps[problem] == nil })
 	}
 	r.ui.Say("")
@@ -66,9 +69,10 @@ func checkRoutes(ctx context.Context, r *runner, id string) (hasGaps bool) {
 	return len(c.gaps) > 0
 }
 
-func followRoutes(d *directory, id string) *routeCheck {
+func followRoutes(d *directory, id string, failedBefore map[route]error) *routeCheck {
 	c := &routeCheck{
 		dir: d, running: map[string]*remote.Node{}, followed: map[route]error{}, gaps: map[string][]*remote.Node{},
+		failedBefore: failedBefore,
 	}
 	var err error
 	if c.cluster, err = clusterByID(d, id); err != nil {
@@ -196,6 +200,9 @@ func (c *routeCheck) follow(to route, slots slot.Range) error {
 			err = fmt.Errorf("%s for slot %d: %w", n.Target.Address(), slots.First, refused)
 		}
 	}
+	if err != nil {
+		err = cmp.Or(c.failedBefore[to], err)
+	}
 	c.followed[to] = err
 	return err
 }
@@ -212,7 +219,11 @@ func (c *routeCheck) checkOwner(seed *remote.Node, to route, span slot.Range) {
 				describeSlots(misled), s.primary)
 		}
 	}
-	if named == nil {
-		c.untried = append(c.untried, net.JoinHostPort(to.host, to.port)+" is not among the servers that answer")
+	switch address := net.JoinHostPort(to.host, to.port); {
+	case named != nil:
+	case len(c.cluster.unread) == 0 && !c.cluster.ownedSlots().Meets(slots):
+		c.addGap(seed, "are sent to %s for %s, which no shard of these sentinels owns", address, describeSlots(slots))
+	default:
+		c.untried = append(c.untried, address+" is not among the servers that answer")
 	}
 }

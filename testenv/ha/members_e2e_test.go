@@ -147,6 +147,7 @@ func TestShardIsForgottenAndThenDies(t *testing.T) {
 	for _, s := range op.Sentinels {
 		op.ask(s, "SENTINEL", "REMOVE", second.Name())
 	}
+	op.fails("no shard of these sentinels owns", "check")
 	op.fails("still has a link", "shard", "remove", second.Name(), "--dead", "--yes")
 	op.succeeds("shard", "add", second.Name(), second.Servers[2].Addr, second.Servers[1].Addr, second.Servers[0].Addr)
 	c.Settle(t)
