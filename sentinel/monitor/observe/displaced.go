@@ -9,8 +9,8 @@ import (
 	"valkey/sentinel/warning"
 )
 
-// The shards of a cluster share their passwords and their sentinels, so only the slot map tells their servers apart when
-// containers exchange addresses.
+// The shards of a cluster share their passwords and their sentinels, so only the slot map tells their servers apart
+// when containers exchange addresses.
 
 // displacedRest is how long an address is left alone after another shard's server has answered there.
 const displacedRest = 2 * time.Second
