@@ -212,6 +212,7 @@ var notRun = sections{
 	"strict-cluster.md#strict-clusters":        0,
 	"strict-cluster.md#clients":                0,
 	"strict-cluster.md#promises":               0,
+	"strict-cluster.md#members":                0,
 	"strict-cluster.md#limits":                 0,
 	"durability.md#durability-and-strict-mode": 1,
 	"sentinel.md#sentinel":                     1,
