@@ -33,7 +33,7 @@ type shardList interface {
 	check(s *shard) error
 }
 
-// topology is a list of shards, together with whoever decides their failovers: [sentinelLed] or [busLed].
+// topology is a list of shards, with the means to fail them over: [sentinelLed] or [busLed].
 type topology interface {
 	shardList
 	// successors returns the replicas that could take over s, the best first.

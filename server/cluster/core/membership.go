@@ -158,7 +158,7 @@ func (s *membership) finishHandshake(l *link, known *member, m *wire.Message) (s
 		return nil, false
 	}
 	n.rename(met, m.Sender)
-	if n.settings.Strict { // Whoever introduced the node knew one of its two client ports, and not which.
+	if n.settings.Strict { // An introduction has only one client port, which may be the TLS port or the plain one.
 		met.setAddress(wire.Address{IP: met.IP, Port: m.Port, OtherPort: m.OtherPort, BusPort: met.BusPort})
 	}
 	met.flags = met.flags&^wire.Handshake | m.Flags&(wire.Primary|wire.Replica)
