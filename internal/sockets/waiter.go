@@ -31,6 +31,16 @@ type Waiter struct {
 // not raw, and Wait yields every few milliseconds, so other goroutines, timers and the runtime's poller can run
 // alongside a busy loop.
 func (w *Waiter) Wait(epfd int, events []unix.EpollEvent, timeout time.Duration) int {
+	timeout = w.yield(timeout)
+	ms := (timeout + time.Millisecond - 1) / time.Millisecond
+	n := ready(unix.Syscall6(unix.SYS_EPOLL_PWAIT, uintptr(epfd), uintptr(unsafe.Pointer(&events[0])),
+		uintptr(len(events)), uintptr(ms), uintptr(unsafe.Pointer(&otherMask)), unsafe.Sizeof(otherMask)))
+	w.hadEvents = n > 0
+	return n
+}
+
+// yield lets other goroutines run if that is due, and shortens timeout to end when it is due again.
+func (w *Waiter) yield(timeout time.Duration) time.Duration {
 	running := time.Since(w.yielded)
 	if running >= yieldEvery {
 		runtime.Gosched()
@@ -43,11 +53,7 @@ func (w *Waiter) Wait(epfd int, events []unix.EpollEvent, timeout time.Duration)
 	if now.Sub(w.active) < activeFor {
 		timeout = min(timeout, yieldEvery-running)
 	}
-	ms := (timeout + time.Millisecond - 1) / time.Millisecond
-	n := ready(unix.Syscall6(unix.SYS_EPOLL_PWAIT, uintptr(epfd), uintptr(unsafe.Pointer(&events[0])),
-		uintptr(len(events)), uintptr(ms), uintptr(unsafe.Pointer(&otherMask)), unsafe.Sizeof(otherMask)))
-	w.hadEvents = n > 0
-	return n
+	return timeout
 }
 
 // Poll fills events with what is ready now, and returns how many.

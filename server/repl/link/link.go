@@ -168,6 +168,9 @@ func (l *Link) SendSyncAck(run string, offset int64, lease time.Duration) error 
 		return l.cause(err)
 	}
 	l.acked.Store(offset)
+	if s := l.main.socket; s != nil {
+		s.in.MayBeBrisk = true // Clients wait for each batch, and for its write to the AOF.
+	}
 	return nil
 }
 

@@ -2,7 +2,6 @@ package link
 
 import (
 	"errors"
-	"io"
 	"net"
 	"sync/atomic"
 	"syscall"
@@ -16,11 +15,11 @@ import (
 // has seen a primary drop its replicas could still be told by a replica that its link is up, until the reader is next
 // scheduled.
 type socket struct {
-	*net.TCPConn
-	// quiet is the same connection, wrapped so that writes do not wake the Go runtime's monitor thread; see Write.
-	quiet net.Conn
-	raw   syscall.RawConn
-	state atomic.Int32
+	*sockets.Gated
+	in  *sockets.Receiver
+	raw syscall.RawConn
+	// isIdle is set while the reader has processed all that it has read, and waits for more or has seen the end.
+	isIdle atomic.Bool
 	// taken is the total bytes read.
 	taken atomic.Int64
 	// done is the value of taken when the reader last came for more, having processed all those bytes.
@@ -34,24 +33,23 @@ type socket struct {
 	waited bool
 }
 
-// The states of a socket's reader.
-const (
-	readerBusy  int32 = iota // The reader is processing what it has read, or is about to read.
-	readerWaits              // The reader has processed all that arrived, and waits for more.
-	readerEnded              // The reader has seen the end of the connection.
-)
-
+// newSocket takes over the socket of c, and closes c.
 func newSocket(c *net.TCPConn) (*socket, error) {
-	raw, err := c.SyscallConn()
+	gated, err := sockets.NewGated(c)
 	if err != nil {
 		return nil, err
 	}
-	return &socket{TCPConn: c, quiet: sockets.Quiet(c), raw: raw}, nil
+	s := &socket{Gated: gated}
+	s.in = sockets.NewReceiver(gated, s.setWaits)
+	s.raw, err = gated.SyscallConn()
+	return s, err
 }
 
-// Write implements net.Conn. It avoids waking the Go runtime's monitor thread (sysmon), which would be costly, since a
-// replica in strict mode writes an acknowledgement for every batch.
-func (s *socket) Write(b []byte) (n int, err error) { return s.quiet.Write(b) }
+// setWaits marks the reader as busy before it consumes any byte; see look.
+func (s *socket) setWaits(waits bool) {
+	s.isIdle.Store(waits)
+	s.waited = s.waited || waits
+}
 
 // Read implements net.Conn, and keeps the reader's state and counters current.
 func (s *socket) Read(b []byte) (n int, err error) {
@@ -61,37 +59,15 @@ func (s *socket) Read(b []byte) (n int, err error) {
 	if s.gathering {
 		return s.readArrived(b)
 	}
-	var failed unix.Errno
 	s.done.Store(s.taken.Load())
-	err = s.raw.Read(func(fd uintptr) bool {
-		s.state.Store(readerBusy) // Mark busy before consuming any byte; see look.
-		for failed = unix.EINTR; failed == unix.EINTR; {
-			n, failed = sockets.Read(int32(fd), b[:min(len(b), sockets.StepMax)])
-		}
-		switch {
-		case failed == unix.EAGAIN:
-			s.state.Store(readerWaits)
-			s.waited = true
-			return false
-		case failed != 0 || n == 0:
-			s.state.Store(readerEnded)
-		}
-		return true
-	})
-	switch {
-	case err != nil:
-		return 0, err
-	case failed != 0:
-		return 0, &net.OpError{Op: "read", Net: "tcp", Source: s.LocalAddr(), Addr: s.RemoteAddr(), Err: failed}
-	case n == 0:
-		return 0, io.EOF
+	if n, err = s.in.Read(b); err != nil {
+		s.isIdle.Store(true)
 	}
 	s.taken.Add(int64(n))
-	sockets.HonorStop() // Otherwise WAIT could count a replica that got SIGSTOP before the primary's write.
-	return n, nil
+	return n, err
 }
 
-// readArrived is Read without blocking; the state stays readerBusy. Its only error is EAGAIN, which TLS treats as
+// readArrived is Read without blocking; the reader stays busy. Its only error is EAGAIN, which TLS treats as
 // temporary. If the connection has ended, the next ordinary Read finds that out.
 func (s *socket) readArrived(b []byte) (n int, err error) {
 	var failed unix.Errno
@@ -100,7 +76,7 @@ func (s *socket) readArrived(b []byte) (n int, err error) {
 		return 0, unix.EAGAIN
 	}
 	s.taken.Add(int64(n))
-	sockets.HonorStop()
+	sockets.HonorStop() // Otherwise WAIT could count a replica that got SIGSTOP before the primary's write.
 	return n, nil
 }
 
@@ -136,5 +112,5 @@ func (s *socket) look() (done, closed bool) {
 		return true, true // The socket was closed locally.
 	}
 	closed = n <= 0 && !errors.Is(err, unix.EAGAIN) && !errors.Is(err, unix.EINTR)
-	return n <= 0 && s.state.Load() != readerBusy, closed
+	return n <= 0 && s.isIdle.Load(), closed
 }
