@@ -7,6 +7,7 @@ import (
 	"errors"
 	"math/rand/v2"
 	"net"
+	"net/netip"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -102,16 +103,23 @@ func (d *dispatcher) admit(client net.Conn) (taken bool) {
 		d.port.turnAway(client, err)
 		return true
 	}
+	d.begin(nil, w, address, from, waited)
+	return true
+}
+
+// begin starts a client's session on the loop whose turn it is. caller is the loop that calls it, or nil.
+func (d *dispatcher) begin(caller *loop, w *wire, address netip.AddrPort, from core.Entry, waited time.Duration) {
 	l := d.loops[d.turn.Add(1)%uint64(len(d.loops))]
 	begin := func() {
 		l.add(w, nil)
 		w.owner = l.pool.Admit(clientWire{w}, address, from, waited)
 	}
-	if !l.post(d.ctx, begin) {
+	if l == caller {
+		begin()
+	} else if !l.post(d.ctx, begin) {
 		d.port.stats.clients.Add(-1)
 		w.Close()
 	}
-	return true
 }
 
 // probe returns core.ErrNoSessions if the primary does not support kept sessions, which survive a failover. That must

@@ -161,14 +161,31 @@ func (f *port) accept(ctx context.Context, l net.Listener) {
 		case errors.Is(err, net.ErrClosed):
 			return
 		case err != nil:
-			f.refusals.Warn().Err(err).Msg("A client cannot be accepted")
+			f.warnOfAccept(err)
 			<-time.After(acceptPause)
-		case f.stats.clients.Add(1) > int64(f.options.MaxClients):
-			f.stats.clients.Add(-1)
-			f.running.Go(func() { f.turnAway(client, errMaxClients) }) // The goroutine ends within core.LingerMax.
 		default:
-			f.running.Go(func() { f.admit(ctx, client) }) // The goroutine ends within the wait plus core.LingerMax.
+			f.welcome(ctx, client)
 		}
+	}
+}
+
+func (f *port) warnOfAccept(err error) { f.refusals.Warn().Err(err).Msg("A client cannot be accepted") }
+
+// seat counts a new client, unless there are Options.MaxClients already.
+func (f *port) seat() bool {
+	if f.stats.clients.Add(1) > int64(f.options.MaxClients) {
+		f.stats.clients.Add(-1)
+		return false
+	}
+	return true
+}
+
+// welcome starts a goroutine that admits a new client or turns it away. It ends within the wait plus core.LingerMax.
+func (f *port) welcome(ctx context.Context, client net.Conn) {
+	if f.seat() {
+		f.running.Go(func() { f.admit(ctx, client) })
+	} else {
+		f.running.Go(func() { f.turnAway(client, errMaxClients) })
 	}
 }
 

@@ -50,11 +50,16 @@ func (f *port) live(ctx context.Context, listeners []net.Listener) {
 	}
 	var accepting sync.WaitGroup
 	for _, l := range listeners {
-		accepting.Go(func() { f.accept(ctx, l) }) // The goroutine ends when its listener is closed.
+		if f.dispatcher == nil || !f.dispatcher.openDoor(l) {
+			accepting.Go(func() { f.accept(ctx, l) }) // The goroutine ends when its listener is closed.
+		}
 	}
 	order := f.awaitOrder(ctx)
 	f.stopping.Store(order == Drain)
 	closeAll(listeners)
+	if f.dispatcher != nil {
+		f.dispatcher.closeDoors()
+	}
 	accepting.Wait() // From here on the number of clients only falls.
 	if w := f.options.HTTP; w != nil && order == Retire {
 		// HTTP requests that were already accepted are still answered. Later ones go to the new process.

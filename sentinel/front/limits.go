@@ -39,6 +39,8 @@ const (
 	// looksMax is the most extra polls for ready sockets that one iteration of a loop makes before it writes to the
 	// multiplexed server connections.
 	looksMax = 4
+	// acceptMax is how many clients a loop accepts from one listener in a turn.
+	acceptMax = 64
 	// linksMax limits the number of a server's event loops over which sessions are spread, each reached by its own
 	// multiplexed connection.
 	linksMax = 128

@@ -33,6 +33,7 @@ type loop struct {
 	wires []*wire
 	// rereads lists the sockets that may have input that epoll will not report, such as bytes buffered by TLS.
 	rereads []*wire
+	doors   []*door
 
 	blocks bytequeue.Pool
 	// input is the read buffer that all of the loop's wires share.
@@ -85,10 +86,15 @@ func (l *loop) run(ctx context.Context) {
 		if hasRung && ctx.Err() != nil {
 			return
 		}
-		// Jobs run after the events: a job's new wire may reuse the descriptor of one that was just dropped, and must not get
-		// that wire's events.
+		// Jobs and doors follow the events: a new wire may reuse the descriptor of one that was just dropped, and must not
+		// get that wire's events.
 		if hasRung {
 			l.runJobs()
+		}
+		for _, o := range l.doors {
+			if o.isKnocked {
+				o.accept()
+			}
 		}
 		l.pool.EndTurn()
 	}

@@ -5,6 +5,8 @@ import (
 	"net"
 	"slices"
 
+	"valkey/internal/sockets"
+
 	"golang.org/x/sys/unix"
 )
 
@@ -43,15 +45,5 @@ func (p poller) hasRung(events []unix.EpollEvent) bool {
 
 func (p poller) closePoller() { _, _ = unix.Close(p.epoll), unix.Close(p.bell) }
 
-// duplicate returns a copy of a TCP connection's file descriptor. The Go runtime does not poll the copy.
-func duplicate(conn net.Conn) (int32, error) {
-	raw, err := conn.(socket).SyscallConn()
-	if err != nil {
-		return 0, err
-	}
-	fd, failure := 0, error(nil)
-	if err := raw.Control(func(s uintptr) { fd, failure = unix.FcntlInt(s, unix.F_DUPFD_CLOEXEC, 0) }); err != nil {
-		return 0, err
-	}
-	return int32(fd), failure
-}
+// duplicate returns a copy of a TCP connection's file descriptor.
+func duplicate(conn net.Conn) (int32, error) { return sockets.Duplicate(conn.(socket)) }

@@ -1,0 +1,149 @@
+package front
+
+import (
+	"errors"
+	"net"
+	"net/netip"
+	"os"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"valkey/internal/sockets"
+	"valkey/sentinel/front/core"
+)
+
+// door is a listening socket on which an event loop accepts clients itself. A client that needs no wait, as is usual,
+// then becomes a session without a goroutine and with a third of the system calls. It implements core.Owner.
+type door struct {
+	socket *wire
+	// isKnocked is set from an event until the loop accepts.
+	isKnocked bool
+	// isTuned is set once the clients that came before tune have been accepted.
+	isTuned bool
+}
+
+// tune sets the options that package net gives a connection. Accepted sockets inherit them.
+func tune(listener int) error {
+	const probeSeconds, probes = 15, 9
+	return errors.Join(
+		unix.SetsockoptInt(listener, unix.IPPROTO_TCP, unix.TCP_NODELAY, 1),
+		unix.SetsockoptInt(listener, unix.SOL_SOCKET, unix.SO_KEEPALIVE, 1),
+		unix.SetsockoptInt(listener, unix.IPPROTO_TCP, unix.TCP_KEEPIDLE, probeSeconds),
+		unix.SetsockoptInt(listener, unix.IPPROTO_TCP, unix.TCP_KEEPINTVL, probeSeconds),
+		unix.SetsockoptInt(listener, unix.IPPROTO_TCP, unix.TCP_KEEPCNT, probes),
+	)
+}
+
+// openDoor takes over a listener for the first loop, and reports whether it has. Clients with TLS need a goroutine for
+// their handshake anyway.
+func (d *dispatcher) openDoor(listener net.Listener) bool {
+	tcp, ok := listener.(*net.TCPListener)
+	if !ok || d.port.options.SessionTLS != nil {
+		return false
+	}
+	fd, err := sockets.Duplicate(tcp)
+	if err != nil {
+		return false
+	}
+	l, o := d.loops[0], &door{socket: &wire{fd: fd}}
+	open := func() {
+		l.doors = append(l.doors, o)
+		l.add(o.socket, o)
+		o.socket.Watch(true)
+	}
+	if tune(int(fd)) != nil || !l.post(d.ctx, open) {
+		o.socket.Close()
+		return false
+	}
+	_ = tcp.Close() // The duplicate keeps the socket open.
+	return true
+}
+
+// closeDoors returns once no more clients are accepted, or the front port stops.
+func (d *dispatcher) closeDoors() {
+	l, closed := d.loops[0], make(chan struct{})
+	l.post(d.ctx, func() {
+		for _, o := range l.doors {
+			o.socket.Close()
+		}
+		l.doors = nil
+		close(closed)
+	})
+	select {
+	case <-closed:
+	case <-d.ctx.Done():
+	}
+}
+
+func (o *door) Serve(bool) { o.isKnocked = true }
+
+// accept takes up to acceptMax of the clients that are waiting.
+func (o *door) accept() {
+	o.isKnocked = false
+	for range acceptMax {
+		fd, remote, err := unix.Accept4(int(o.socket.fd), unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC)
+		if err == nil {
+			err = o.welcome(fd, remote)
+		}
+		if errors.Is(err, unix.EAGAIN) {
+			o.isTuned = true
+			return
+		}
+		if err != nil && !errors.Is(err, unix.ECONNABORTED) {
+			o.rest(err)
+			return
+		}
+	}
+}
+
+// rest stops watching the socket for acceptPause, or the clients that cannot be accepted would keep the loop spinning.
+func (o *door) rest(cause error) {
+	w, d := o.socket, o.socket.loop.dispatcher
+	d.port.warnOfAccept(cause)
+	w.Watch(false)
+	d.port.running.Go(func() {
+		<-time.After(acceptPause)
+		w.loop.post(d.ctx, func() {
+			if !w.dropped {
+				w.Watch(true)
+			}
+		})
+	})
+}
+
+// welcome begins a session for a new client at once if it can, and otherwise leaves the client to port.welcome.
+func (o *door) welcome(fd int, remote unix.Sockaddr) error {
+	l := o.socket.loop
+	d := l.dispatcher
+	known := l.route.support.Load()
+	local, err := unix.Getsockname(fd)
+	address, isPlain := plainAddress(remote)
+	entered, isPlainToo := plainAddress(local)
+	if err == nil && isPlain && isPlainToo && o.isTuned && known != nil && known.keeps && d.port.seat() {
+		d.begin(l, &wire{fd: int32(fd)}, address, core.Entry{Local: entered, IsRemote: !address.Addr().IsLoopback()}, 0)
+		return nil
+	}
+	file := os.NewFile(uintptr(fd), "client")
+	defer file.Close()
+	client, err := net.FileConn(file)
+	switch {
+	case err != nil:
+		return err
+	case client.RemoteAddr() == nil: // The client has reset the connection.
+		return client.Close()
+	}
+	d.port.welcome(d.ctx, client)
+	return nil
+}
+
+// plainAddress converts an IP address that has no zone.
+func plainAddress(a unix.Sockaddr) (address netip.AddrPort, ok bool) {
+	switch a := a.(type) {
+	case *unix.SockaddrInet4:
+		return netip.AddrPortFrom(netip.AddrFrom4(a.Addr), uint16(a.Port)), true
+	case *unix.SockaddrInet6:
+		return netip.AddrPortFrom(netip.AddrFrom16(a.Addr).Unmap(), uint16(a.Port)), a.ZoneId == 0
+	}
+	return address, false
+}
