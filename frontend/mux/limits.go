@@ -22,6 +22,8 @@ const (
 	shareMax         = 256 << 10
 	batchesPerSecond = 1000
 	shareGrowth      = 4
+	// repeatsMax is how many further turns in a row a stream may get; see Outbox.requeue.
+	repeatsMax = 7
 
 	// UnsentMax is the largest TCP_NOTSENT_LOWAT of a link, which bounds the bytes that a short reply waits behind in the
 	// kernel. It is well below a window: otherwise a single stream could never fill the socket, and a slower network would

@@ -22,6 +22,8 @@ type Outbox struct {
 	short turns
 	// backlogged queues the streams with more than shareMin to send, or that used up their last turn.
 	backlogged turns
+	// repeats counts the turns in a row that the first backlogged stream has had.
+	repeats int
 }
 
 // Open begins a stream for a client.
@@ -89,11 +91,13 @@ func (o *Outbox) Credit(s *Stream, n uint32) error {
 
 // Schedule queues s for a turn to send. bytes is roughly how much its Source has, and selects the queue.
 func (o *Outbox) Schedule(s *Stream, bytes int) {
-	switch {
-	case s.queued:
-	case bytes > shareMin:
+	if s.queued {
+		return
+	}
+	s.isLong = bytes > shareMax
+	if bytes > shareMin {
 		o.backlogged.push(s)
-	default:
+	} else {
 		o.short.push(s)
 	}
 }
@@ -168,8 +172,22 @@ func (o *Outbox) serve(s *Stream) bool {
 		o.hasData = true
 	}
 	if n == limit && !s.Stalled() {
-		o.backlogged.push(s)
+		o.requeue(s)
+	} else if s.isLong {
+		o.repeats = 0
 	}
 	source.Served()
 	return n > 0
+}
+
+// requeue gives another turn to a stream that has used up its last. On a fast link that turn comes next if only long
+// streams wait: a front port holds each reply until it is whole, so interleaving them would delay them all.
+func (o *Outbox) requeue(s *Stream) {
+	if s.isLong && o.backlogged.brief == 0 && o.share() == shareMax && o.repeats < repeatsMax {
+		o.repeats++
+		o.backlogged.pushFront(s)
+		return
+	}
+	o.repeats = 0
+	o.backlogged.push(s)
 }

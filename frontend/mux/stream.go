@@ -16,6 +16,7 @@ type Stream struct {
 	credit  int32 // bytes that this end may still send
 	allowed int32 // bytes that the other end may still send
 	queued  bool  // the stream is in one of the outbox's queues
+	isLong  bool  // it was scheduled with more than shareMax bytes; constant while it is queued
 }
 
 // NewStream returns the state of a newly opened stream.
@@ -42,10 +43,26 @@ func (s *Stream) Receive(n int) error {
 func (s *Stream) Forget() { s.source = nil }
 
 // turns is a queue of streams.
-type turns struct{ first, last *Stream }
+type turns struct {
+	first, last *Stream
+	// brief counts the streams in the queue that are not long.
+	brief int
+}
+
+// pushFront puts a long stream at the head of the queue.
+func (t *turns) pushFront(s *Stream) {
+	s.next, s.queued = t.first, true
+	if t.first == nil {
+		t.last = s
+	}
+	t.first = s
+}
 
 func (t *turns) push(s *Stream) {
 	s.queued = true
+	if !s.isLong {
+		t.brief++
+	}
 	if t.first == nil {
 		t.first = s
 	} else {
@@ -58,6 +75,9 @@ func (t *turns) pop() *Stream {
 	s := t.first
 	t.first = s.next
 	s.next, s.queued = nil, false
+	if !s.isLong {
+		t.brief--
+	}
 	if t.first == nil {
 		t.last = nil
 	}

@@ -25,6 +25,10 @@ const (
 	// It may hold more only while the excess of all sessions on its loop is within surplusMax.
 	heldAnywayMax = 256 << 10
 	surplusMax    = 256 << 20
+	// A session that holds longReplyMin bytes gets a window of longReplyWindow. The server can then finish that reply
+	// before it begins another, so that few are held at a time and they stay in the CPU's cache.
+	longReplyMin    = 128 << 10
+	longReplyWindow = 2 << 20
 	// confirmAfter is the longest delay before a session confirms its latest recovery point (anchor) to the server, which
 	// can then free what it keeps for a recovery. It applies if, since the last confirmation, the session has run a write
 	// or received more than unconfirmedMax bytes.

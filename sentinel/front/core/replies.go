@@ -73,6 +73,8 @@ func (r *replies) window() int {
 		return mux.InitialWindow
 	case s.farewell.mustHoldReplies():
 		return keep.CarriedMax
+	case r.held.Unread() >= longReplyMin && s.client.Unsent() == 0:
+		return max(s.carrier.window(), longReplyWindow)
 	}
 	return s.carrier.window()
 }
