@@ -74,11 +74,33 @@ func (l *Loop) readShared(c *Conn) {
 		l.consume(c, carried)
 	}
 	end := carried + n
-	l.sharedUsed += (end + 63) &^ 63 // rounded up to whole cache lines
+	l.sharedUsed += wholeLines(end)
 	l.parse(c, space[:end:end], false)
 	if cap(c.in) >= queryLarge && c.queued() == 0 && c.parser.Want() == 0 && !c.hadBig {
 		l.resize(c, 0)
 	}
+}
+
+// wholeLines rounds n bytes up to whole cache lines.
+func wholeLines(n int) int { return (n + 63) &^ 63 }
+
+// readRest extends data, the last input in the shared buffer, by what has arrived of the big argument in which it
+// ends. That saves a copy into the query buffer, and a turn. A later read finds any end of the input.
+func (l *Loop) readRest(c *Conn, data []byte) []byte {
+	start, want := l.sharedUsed-wholeLines(len(data)), c.parser.Want()
+	space := l.shared[start:]
+	if c.stream != nil || c.tls != nil || c.parser.Awaited() < bigArgument || want == 0 || len(data)+want > len(space) {
+		return data
+	}
+	n, errno := sockets.Read(c.fd, space[len(data):][:want])
+	if errno != 0 || n == 0 {
+		return data
+	}
+	l.tally.reads++
+	l.countReceived(c, n)
+	end := len(data) + n
+	l.sharedUsed = start + wholeLines(end)
+	return space[:end:end]
 }
 
 // readOwn reads into c's query buffer, for a big argument or a request with many small ones, and parses the result.
@@ -234,6 +256,12 @@ func (l *Loop) parse(c *Conn, data []byte, own bool) {
 				l.commands = append(l.commands, Command{Conn: c, Err: err, Args: [][]byte{data[t.seen:]}})
 			}
 			break
+		}
+		if n == 0 && !own && c.hadBig {
+			if t.data = l.readRest(c, data); len(t.data) > len(data) {
+				data = t.data
+				continue
+			}
 		}
 		if n == 0 {
 			break
