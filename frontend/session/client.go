@@ -179,6 +179,8 @@ type Client struct {
 	ReplyPeakMs clock.Instant
 	// ReplyCapacity is the nominal size of the reply buffer in bytes, which adapts to ReplyPeak.
 	ReplyCapacity int
+	// rests is set by the cron for a client that holds nothing, and cleared whenever its memory is accounted.
+	rests bool
 
 	// pendingPush holds the messages deferred while Executing. pendingInvalid holds the invalidations for the client's own
 	// cache, which are sent after them, as in Valkey.

@@ -1,19 +1,25 @@
 package session
 
-import "valkey/frontend/resp"
+import (
+	"cmp"
+
+	"valkey/frontend/resp"
+)
 
 // ClientsCron runs hz times a second, and visits enough clients each time to see each about once a second. It closes
 // idle clients (timeout), accounts memory, and resizes reply buffers.
 func (f *Front) ClientsCron(hz int64) {
 	n := f.Clients.Len()
 	share := max(min(n, clientsPerTickMin), n/int(hz))
+	if f.next != nil && f.Clients.ByID(f.next.ID) != f.next { // A visit removes no client, so one check is enough.
+		f.next = nil
+	}
 	for ; share > 0 && n > 0; share-- {
-		c := f.next
-		if c == nil || f.Clients.ByID(c.ID) != c {
-			c = f.Clients.First()
-		}
+		c := cmp.Or(f.next, f.Clients.First())
 		f.next = f.Clients.After(c)
-		f.clientCron(c)
+		if !f.stillRests(c) {
+			f.clientCron(c)
+		}
 	}
 	f.guardAtRest()
 }
@@ -42,6 +48,21 @@ func (f *Front) clientCron(c *Client) {
 	f.CheckOutput(c)
 	f.resizeReply(c)
 	f.AccountMemory(c)
+	c.rests = c.Memory == clientBaseBytes+replyBufferMin && c.ReplyPeak < replyBufferMin && c.OutputBytes() == 0 &&
+		c.Link != nil && c.Block == nil && c.Kept == nil && c.Replica == nil
+}
+
+// stillRests does a visit's work for a client that has held nothing since the last one, and reports whether c is such a
+// client. It touches few cache lines, whose misses are what thousands of idle clients cost.
+func (f *Front) stillRests(c *Client) bool {
+	if t := f.Config.Timeout; !c.rests || t > 0 && f.Now().MsSince(c.ActiveMs) > t*1000 {
+		return false
+	}
+	if _, query := c.Link.QueryBuffer(); query > 0 {
+		return false
+	}
+	f.resizeReply(c) // This only ages the peak, as the buffer has its least size.
+	return true
 }
 
 // meter is a Link that counts the bytes that it has received and sent.

@@ -179,6 +179,7 @@ func ArgvBytes(argv [][]byte) int {
 // and once a second.
 func (f *Front) AccountMemory(c *Client) {
 	before := c.Memory - c.lent
+	c.rests = false
 	f.memory.drop(c)
 	if c.CloseASAP {
 		return
