@@ -75,6 +75,11 @@ func (r Reading) Sub(earlier Reading) time.Duration {
 	return time.Duration(r.instantUs-earlier.instantUs) * time.Microsecond
 }
 
+// Jump returns how far the wall clock has moved against the monotonic one since an earlier reading.
+func (r Reading) Jump(earlier Reading) time.Duration {
+	return time.Duration(r.wallUs-earlier.wallUs)*time.Microsecond - r.Sub(earlier)
+}
+
 // After returns the first instant by which ms milliseconds have passed in full, so that no timeout ends early.
 func (r Reading) After(ms int64) Instant { return Instant((r.instantUs + 999) / 1000).AddMs(ms) }
 

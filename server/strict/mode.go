@@ -124,15 +124,6 @@ func (m *Mode) configure() error {
 	return nil
 }
 
-// sinceBoot is the time since the machine started. Unlike Go's monotonic clock it runs while Linux has suspended the
-// machine. A hypervisor that pauses its guest may stop it, along with the wall clock. The lease then outlasts the
-// pause, and allows stale reads. Writes stay safe, as they wait for the replicas.
-func sinceBoot() time.Duration {
-	var t unix.Timespec
-	_ = unix.ClockGettime(unix.CLOCK_BOOTTIME, &t) // configure has checked that this clock exists.
-	return time.Duration(t.Nano())
-}
-
 func (m *Mode) data() core.Data {
 	return core.Data{Last: m.history.Record(), Offset: m.history.Offset()}
 }
