@@ -77,11 +77,14 @@ func (s *Server) rebind(listen func([]string, int) error, port int64, refusal st
 	return nil
 }
 
-// fitProcs adjusts GOMAXPROCS to the number of goroutines that wait in system calls: the event loops, and one more for
-// TLS handshakes.
+// fitProcs adjusts GOMAXPROCS to the number of goroutines that wait in system calls: the event loops, one more for
+// TLS handshakes, and one for strict mode, in which a replica's stream or a primary's fsync does.
 func (s *Server) fitProcs() {
 	waiters := s.Loops()
 	if s.engine.Config.TlsPort != 0 {
+		waiters++
+	}
+	if s.engine.Config.MinSyncReplicas > 0 {
 		waiters++
 	}
 	shell.FitProcs(waiters, s.loops.Affinity())

@@ -53,7 +53,7 @@ func (h *handler) Run(r *netloop.Round) {
 	}
 	clear(l.requests) // Stale entries would keep clients and their arguments alive.
 	l.rest = l.rest[:0]
-	h.s.storage.Commit()
+	h.s.storage.Settle()
 }
 
 // share runs the part of an event-loop round that needs only the shared lock, and releases that lock. afterDue reports
@@ -170,7 +170,7 @@ func (h *handler) Note(ticket [mux.NoteBytes]byte) {
 // Tick does the first loop's periodic work, and returns when it should be called next.
 func (h *handler) Tick() clock.Instant {
 	next := h.tick()
-	h.s.storage.Commit()
+	h.s.storage.Settle()
 	return next
 }
 

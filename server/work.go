@@ -43,6 +43,9 @@ func (s *Server) after() (nextMs clock.Instant, more bool) {
 	if e := s.engine; e.Config.Maxmemory > 0 {
 		s.heap.follow(now, e.Front.ClientMemory()-e.Store.Leased(), int(e.Config.Maxmemory))
 	}
+	if d := &s.shutdown; d.Done || d.UntilMs != 0 || d.signal.Load() != 0 {
+		s.strict.Conclude()
+	}
 	sessionsMs := s.sessions.Step(now)
 	s.replica.Synced(s.storage.Durable())
 	// A FAILOVER with a timeout suppresses PINGs to replicas, or its target would never catch up.
@@ -58,6 +61,7 @@ func (s *Server) after() (nextMs clock.Instant, more bool) {
 			nextMs = ms
 		}
 	}
+	s.storage.EndBatch(s.strict.GuardsDisk())
 	return nextMs, more
 }
 

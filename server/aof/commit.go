@@ -14,9 +14,29 @@ import (
 // write and, with Always, one fsync.
 func (l *Log) Commit() {
 	l.mu.Lock()
+	told := l.commit(l.end())
+	l.mu.Unlock()
+	l.tell(&told)
+}
+
+// CommitQuietly is Commit without the call of Options.Synced, for a caller that acts on the fsync itself.
+func (l *Log) CommitQuietly() {
+	l.mu.Lock()
+	told := l.commit(l.end())
+	l.mu.Unlock()
+	told.synced = false
+	l.tell(&told)
+}
+
+// extent is how many of the bytes ever appended a commit must have written, and with Always fsynced.
+type extent struct{ written, synced int64 }
+
+// end returns the extent of everything appended so far. The lock is held.
+func (l *Log) end() extent { return extent{l.mu.appended, l.mu.effects} }
+
+// commit does the work of Commit. The lock is held, and released during the I/O.
+func (l *Log) commit(want extent) (told event) {
 	m := &l.mu
-	want := m.appended
-	var told event
 	for l.behind(want) {
 		if m.syncing && m.policy == Everysec && l.postpone(&told) {
 			break
@@ -30,8 +50,7 @@ func (l *Log) Commit() {
 		}
 	}
 	l.askForSync()
-	l.mu.Unlock()
-	l.tell(&told)
+	return told
 }
 
 // Flush writes everything appended so far, even during an fsync, so that the file can be read.
@@ -54,12 +73,12 @@ func (l *Log) Flush() error {
 }
 
 // behind reports whether the bytes up to want still need a write or an fsync before a reply may be sent.
-func (l *Log) behind(want int64) bool {
+func (l *Log) behind(want extent) bool {
 	m := &l.mu
 	if m.file == nil {
 		return false
 	}
-	return m.written < want || m.policy == Always && !m.quiet && m.synced < min(want, m.effects)
+	return m.written < want.written || m.policy == Always && !m.quiet && m.synced < want.synced
 }
 
 // postpone reports whether a write should be put off until the running fsync ends, since the kernel would block it
@@ -87,23 +106,44 @@ func (l *Log) writeOnce(told *event) bool {
 	if l.mu.change != nil {
 		ok = l.exchange(told)
 	} else {
-		ok = l.writeBuffer(told)
+		f := l.takeFlight()
+		ok = l.writeFlight(&f, told)
 	}
-	l.mu.busy = false
-	l.done.Broadcast()
+	l.endWrite(told)
 	return ok
 }
 
-func (l *Log) writeBuffer(told *event) bool {
+// endWrite lets the next writer in.
+func (l *Log) endWrite(told *event) {
+	m := &l.mu
+	told.synced = told.synced || m.overlap.isWanted
+	m.busy, m.overlap.isWanted = false, false
+	l.done.Broadcast()
+}
+
+// flight is the content of one write, taken from the buffer.
+type flight struct {
+	blocks blocks
+	// mark is the replication offset that the blocks reach; see Mark.
+	mark int64
+	// always is set under Always, and sync if the write must be fsynced.
+	always, sync bool
+}
+
+// takeFlight empties the buffer. The caller holds the lock, and has set busy.
+func (l *Log) takeFlight() flight {
 	m := &l.mu
 	l.sumBuffer()
-	p := m.take()
+	always := m.policy == Always
+	return flight{blocks: m.take(), mark: m.markAppended, always: always, sync: always && !m.quiet && m.synced < m.effects}
+}
+
+// writeFlight writes f, and reports whether it succeeded. The lock is held, and released during the I/O.
+func (l *Log) writeFlight(f *flight, told *event) bool {
+	m, p := &l.mu, f.blocks
 	file, size := m.file, m.size
-	sync := m.policy == Always && !m.quiet && m.synced < m.effects
 	duringSync := m.syncing
 	pause := m.pause
-	always := m.policy == Always
-	mark := m.markAppended
 	l.mu.Unlock()
 
 	l.due.begin(p.bytes())
@@ -114,18 +154,18 @@ func (l *Log) writeBuffer(told *event) bool {
 	n, err := write(file, p, size)
 	wrote := l.o.Now()
 	var syncErr error
-	if err == nil && sync {
+	if err == nil && f.sync {
 		syncErr = file.Sync()
 	}
 	synced := l.o.Now()
 	l.due.end()
-	if always && (err != nil || syncErr != nil) {
+	if f.always && (err != nil || syncErr != nil) {
 		l.die(err, syncErr)
 	}
 
 	l.mu.Lock()
-	l.measure(duringSync, wrote.Sub(start), synced.Sub(wrote), sync)
-	if sync {
+	l.measure(duringSync, wrote.Sub(start), synced.Sub(wrote), f.sync)
+	if f.sync {
 		m.delays.add(pause + synced.Sub(start))
 	}
 	m.size += int64(n)
@@ -141,9 +181,9 @@ func (l *Log) writeBuffer(told *event) bool {
 		m.writeErr = nil
 		told.add(false, "The AOF is writable again, so clients' writes are accepted.")
 	}
-	m.markWritten = mark
-	if sync {
-		l.syncedUpTo(m.written, mark, told)
+	m.markWritten = f.mark
+	if f.sync {
+		l.syncedUpTo(m.written, f.mark, told)
 		m.lastSync = synced
 	}
 	return true

@@ -58,6 +58,8 @@ type Log struct {
 	kick chan struct{}
 	// ended is closed when the background goroutine has ended.
 	ended chan struct{}
+	// landFunc is the method land, bound once so that starting it allocates nothing.
+	landFunc func()
 
 	mu struct {
 		sync.Mutex
@@ -104,7 +106,8 @@ type Log struct {
 		rewound int64
 
 		// busy is true while a goroutine writes to file, which excludes all other writers.
-		busy bool
+		busy    bool
+		overlap overlap
 		// syncing is true while the background goroutine fsyncs file.
 		syncing bool
 		// wantSync asks the background goroutine for an fsync.
@@ -142,7 +145,7 @@ func New(o Options) *Log {
 		o.Now = time.Now
 	}
 	l := &Log{o: o, db: -1, kick: make(chan struct{}, 1), ended: make(chan struct{})}
-	l.done = sync.NewCond(&l.mu)
+	l.done, l.landFunc = sync.NewCond(&l.mu), l.land
 	go l.background() // The log owns this goroutine. Close ends it and waits.
 	return l
 }
@@ -245,6 +248,10 @@ func (l *Log) SetPause(d time.Duration) {
 func (l *Log) Synced() int64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	return l.syncedOffset()
+}
+
+func (l *Log) syncedOffset() int64 {
 	m := &l.mu
 	switch {
 	case m.file == nil:

@@ -133,6 +133,23 @@ func (s *Storage) Release() {
 // the replies are written.
 func (s *Storage) Commit() { s.appending.log.Commit() }
 
+// CommitQuietly is Commit for a replica's stream, which acknowledges the fsync itself and so wakes no event loop.
+func (s *Storage) CommitQuietly() { s.appending.log.CommitQuietly() }
+
+// EndBatch says whether the batch's replies are held until [Storage.Vouched] covers them; see [aof.Log.EndBatch].
+func (s *Storage) EndBatch(isGuarded bool) { s.appending.log.EndBatch(isGuarded) }
+
+// Settle is Commit for an event loop, which need not wait for a guarded batch.
+func (s *Storage) Settle() { s.appending.log.Settle() }
+
+// Vouched is Durable, and reports whether every write is fsynced at once, so that replies can wait for that offset.
+func (s *Storage) Vouched() (offset int64, ok bool) {
+	if !s.KeepsAll() || !s.appending.fed || s.schedule.Log.Waiting {
+		return 0, false
+	}
+	return s.appending.log.Vouched()
+}
+
 // Overdue returns how long the disk has kept Commit waiting, or 0. It needs no lock.
 func (s *Storage) Overdue() time.Duration { return s.appending.log.Overdue() }
 

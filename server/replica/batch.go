@@ -53,7 +53,7 @@ func (f *primaryLink) batch(do func() error) error {
 	r.Storage.Release()
 	if !gathers || offset-g.offset >= gatheredBytesMax {
 		g.offset = offset
-		r.Storage.Commit()
+		r.Storage.CommitQuietly()
 	}
 	return nil
 }

@@ -37,6 +37,8 @@ type Options struct {
 	// Detach closes a replica's link to its primary, and waits for pause before reconnecting.
 	Detach func(pause time.Duration)
 
+	// Reconfigured is called after a CONFIG SET of min-sync-replicas.
+	Reconfigured func()
 	// Running returns the front port session whose command is being executed. It needs no lock.
 	Running func() Running
 }
@@ -94,6 +96,7 @@ func (m *Mode) reconfigure() error {
 	if m.Config.ClusterEnabled && m.on != (m.Config.MinSyncReplicas > 0) {
 		return errClusterMode
 	}
+	m.Reconfigured()
 	return m.configure()
 }
 
@@ -152,6 +155,7 @@ func (m *Mode) Begin() {
 		m.rules.Turn(m.sent(), m.now)
 		m.beats.exchange(m.rules, m.now)
 		m.judge()
+		m.commit()
 	case m.data().Promised() && !m.following() && !m.Storage.Loading():
 		// An in-sync set without members marks the end of strict mode in the stream.
 		m.record(syncset.Set{Number: m.history.Record().Number})
@@ -423,7 +427,7 @@ func (m *Mode) Acknowledged(cl *session.Client) {
 	}
 	m.rules.Acknowledged(r.Run, r.SyncOffset, r.SyncLease)
 	m.rules.Measure(r.Run, r.SyncOffset, m.now)
-	m.barrier.Commit(m.rules.Committed())
+	m.commit()
 	if m.verdict != core.Serve {
 		m.judge()
 	}

@@ -224,7 +224,7 @@ func (l *Log) report(to Sinks, db int, argv [][]byte, known Known) Sinks {
 	e := &l.parsed
 	e.DB = db
 	e.Argv = argv
-	e.Replicated = to&ToReplicas != 0
+	e.Replicated, e.Logged = to&ToReplicas != 0, to&ToAOF != 0
 	l.parse(e, known)
 	message := e.Cmd != nil && e.Cmd.Flags&(command.Write|command.Readonly) == 0 && len(e.Keys) == 0
 	if message && e.Replicated && l.states.Any(state.StreamBlocked) {

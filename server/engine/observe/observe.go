@@ -84,6 +84,8 @@ type Effect struct {
 	Argv [][]byte
 	// Replicated is false if a script, or the command itself, keeps the effect from the replicas.
 	Replicated bool
+	// Logged is false if the effect is kept from the AOF in that way.
+	Logged bool
 
 	// Cmd is nil if rename-command has removed the command. Keys then holds the first argument, as a guess.
 	Cmd  *command.Decl

@@ -56,6 +56,8 @@ type Barrier struct {
 	// offset is not known yet (markPending).
 	releaseDue bool
 
+	// hasUntracked is the next result of TakeUntracked.
+	hasUntracked bool
 	// refs is scratch space for a command's keys.
 	refs []command.KeyRef
 }

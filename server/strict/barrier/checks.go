@@ -176,6 +176,7 @@ func (b *Barrier) noteEffect(e *observe.Effect) {
 	}
 	switch {
 	case !e.Replicated, r == reachNothing: // The effect is not replicated, or changes no data, like PUBLISH.
+		b.hasUntracked = b.hasUntracked || e.Logged
 	case r == reachAll:
 		b.dirty.changedAll = true
 	default:
@@ -185,4 +186,11 @@ func (b *Barrier) noteEffect(e *observe.Effect) {
 			}
 		}
 	}
+}
+
+// TakeUntracked reports whether the AOF has got an effect since the last call for which no reply is held.
+func (b *Barrier) TakeUntracked() bool {
+	had := b.hasUntracked
+	b.hasUntracked = false
+	return had
 }

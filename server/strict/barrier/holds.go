@@ -102,6 +102,8 @@ func (b *Barrier) holdReply(done *observe.Completion) {
 // committed. An error reveals no data and is sent at once, except that of a MIGRATE, which may have deleted some of its
 // keys.
 func (b *Barrier) holdLate(done *observe.Completion) {
+	// A C module may have written anything while its client was blocked.
+	b.hasUntracked = b.hasUntracked || done.Wait.Kind == session.BlockLibrary
 	if done.Err != nil && done.Wait.Kind != session.BlockMigrate {
 		return
 	}
