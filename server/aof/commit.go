@@ -184,7 +184,7 @@ func (l *Log) writeFlight(f *flight, told *event) bool {
 	m.markWritten = f.mark
 	if f.sync {
 		l.syncedUpTo(m.written, f.mark, told)
-		m.lastSync = synced
+		m.lastSync, m.wantSync = synced, false // The background goroutine may get no turn between two writes.
 	}
 	return true
 }

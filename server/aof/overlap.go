@@ -8,6 +8,8 @@ type overlap struct {
 	on bool
 	// awaited is the end of the last batch for which the loops have to wait themselves.
 	awaited extent
+	// whole is the count of appended bytes at the end of the last batch.
+	whole int64
 	// isWanted is set if a batch has found a write under way, whose end must then call Options.Synced.
 	isWanted bool
 	// launched is the write that land carries out.
@@ -25,7 +27,7 @@ func (l *Log) EndBatch(isGuarded bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	m, o := &l.mu, &l.mu.overlap
-	o.on = isGuarded && l.vouches() && m.change == nil
+	o.on, o.whole = isGuarded && l.mayLaunch(), m.appended
 	switch {
 	case !o.on || m.synced >= m.effects:
 		o.awaited = l.end()
@@ -37,16 +39,25 @@ func (l *Log) EndBatch(isGuarded bool) {
 	}
 }
 
-// land carries out the write that EndBatch has begun.
+func (l *Log) mayLaunch() bool { return l.vouches() && l.mu.change == nil }
+
+// land carries out the write that EndBatch has begun, and those that become due meanwhile.
 func (l *Log) land() {
-	var told event
-	l.mu.Lock()
-	f := l.mu.overlap.launched
-	l.mu.overlap.launched = flight{}
-	l.writeFlight(&f, &told) // Under Always a failure ends the process.
-	l.endWrite(&told)
-	l.mu.Unlock()
-	l.tell(&told)
+	m, o := &l.mu, &l.mu.overlap
+	for more := true; more; {
+		var told event
+		l.mu.Lock()
+		f := o.launched
+		o.launched = flight{}
+		l.writeFlight(&f, &told) // Under Always a failure ends the process.
+		l.endWrite(&told)
+		more = o.on && l.mayLaunch() && m.appended == o.whole && m.synced < m.effects
+		if more {
+			m.busy, o.launched = true, l.takeFlight()
+		}
+		l.mu.Unlock()
+		l.tell(&told)
+	}
 }
 
 // Settle is Commit for an event loop. It does not wait for the batches that were guarded; see EndBatch.

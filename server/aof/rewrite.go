@@ -214,8 +214,9 @@ func (l *Log) awaitNewIncrement() error {
 	var err error
 	l.mu.Lock()
 	for err == nil && l.mu.change != nil {
-		l.waitIdle()
-		if l.mu.change != nil && !l.writeOnce(&told) {
+		if l.mu.busy { // Another writer may make the switch, and the log may never be idle afterwards.
+			l.done.Wait()
+		} else if !l.writeOnce(&told) {
 			err = fmt.Errorf("exchange the increments: %w", l.mu.writeErr)
 		}
 	}
