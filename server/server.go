@@ -166,7 +166,9 @@ func New(o Options) (*Server, error) {
 		Certificates: s.certificates.Client, DropReplicas: s.primary.DropAll, Pause: &s.pause, Strict: &s.strict,
 		Users: &s.users, Sessions: &s.sessions.Coverage, EndBatch: s.endBatch,
 	})
-	s.sessions.Open(sessions.Options{Engine: s.engine, Log: s.log, SendAside: s.primary.SendAside})
+	s.sessions.Open(sessions.Options{
+		Engine: s.engine, Log: s.log, SendAside: s.primary.SendAside, LendAside: s.primary.LendAside,
+	})
 	s.users.Open(aclsync.Options{Config: c, Engine: s.engine, Log: s.log, Announce: s.primary.AnnounceUsers})
 	if err := s.strict.Open(strict.Options{
 		Config: c, Engine: s.engine, Storage: &s.storage, FS: s.fs, Log: s.log, RunID: s.facts.RunID,

@@ -12,8 +12,8 @@ type Sessions interface {
 	// Flush passes to SendAside all pending messages that concern writes already in the replication stream.
 	Flush()
 	// Opening returns the encoded messages that a newly connected replica gets first. It returns nil if there are no
-	// receipts (records of which session requests have run).
-	Opening() []byte
+	// receipts (records of which session requests have run). The parts are not empty, and never change.
+	Opening() [][]byte
 }
 
 const (
@@ -51,7 +51,7 @@ type asideStart struct {
 	offset int64
 	// opening holds the out-of-band messages that are sent before those from reader. The goroutine that sends to the
 	// replica consumes it.
-	opening []byte
+	opening [][]byte
 }
 
 // Next returns up to limit bytes of the stream, but none beyond r.until.
@@ -132,7 +132,7 @@ func (f *asideFeed) nextMessages(limit int) []byte {
 	case start == nil || f.logUntil < 0:
 		return nil
 	case len(start.opening) > 0:
-		return start.opening[:min(len(start.opening), limit)]
+		return start.opening[0][:min(len(start.opening[0]), limit)]
 	}
 	return start.reader.Next(int(min(f.logUntil-start.reader.Offset(), int64(limit))))
 }
@@ -145,10 +145,10 @@ func (f *asideFeed) gather() {
 		switch {
 		case len(start.opening) == 0:
 			start.reader.Sent(len(b))
-		case len(start.opening) == len(b):
-			start.opening = nil
+		case len(start.opening[0]) == len(b):
+			start.opening[0], start.opening = nil, start.opening[1:]
 		default:
-			start.opening = start.opening[len(b):]
+			start.opening[0] = start.opening[0][len(b):]
 		}
 	}
 	if len(f.gathered) == gatherMax { // More messages may be due.
@@ -171,6 +171,12 @@ func (f *asideFeed) gather() {
 func (p *Primary) SendAside(parts ...[]byte) {
 	p.openAside()
 	p.aside.Add(parts...)
+}
+
+// LendAside is SendAside for parts that never change, and so need no copy.
+func (p *Primary) LendAside(parts ...[]byte) {
+	p.openAside()
+	p.aside.Lend(parts...)
 }
 
 func (p *Primary) openAside() {

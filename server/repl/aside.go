@@ -30,13 +30,16 @@ func NewAside() *Aside {
 	return a
 }
 
-// AppendAside appends to b the RESP encoding of one message, whose content is the concatenation of parts.
-func AppendAside(b []byte, parts ...[]byte) []byte {
-	b = appendAsideHeader(b, parts)
+// AppendAside appends to wire the RESP encoding of one message, whose content is the concatenation of parts. It does
+// not copy them, and appends no empty slice.
+func AppendAside(wire [][]byte, parts ...[]byte) [][]byte {
+	wire = append(wire, appendAsideHeader(nil, parts))
 	for _, part := range parts {
-		b = append(b, part...)
+		if len(part) > 0 {
+			wire = append(wire, part)
+		}
 	}
-	return append(b, "\r\n"...)
+	return append(wire, []byte("\r\n"))
 }
 
 func appendAsideHeader(b []byte, parts [][]byte) []byte {
@@ -66,15 +69,23 @@ func (a *Aside) Add(parts ...[]byte) {
 	a.log.write(a.header[len(a.header)-len("\r\n"):])
 }
 
+// Lend is Add without any copy, so the caller must never modify parts.
+func (a *Aside) Lend(parts ...[]byte) {
+	for _, part := range AppendAside(nil, parts...) {
+		a.log.link(part)
+	}
+}
+
 // link appends data like write, but without a copy: the slice becomes a block.
 func (h *History) link(data []byte) {
-	b := &block{start: h.offset, data: data}
+	b := &block{start: h.offset, data: data, isLent: true}
 	b.used.Store(int64(len(data)))
 	h.tail.next.Store(b)
 	h.setTail(b)
 	h.offset += int64(len(data))
 	h.bytes += int64(len(data))
 	h.memory += b.memory()
+	h.grown = true
 }
 
 // Seal declares that this log has all messages that belong to the replication stream up to offset, so that readers may

@@ -11,6 +11,8 @@ type block struct {
 	data  []byte
 	used  atomic.Int64
 	next  atomic.Pointer[block]
+	// isLent is set if data belongs to another, and so must not be reused.
+	isLent bool
 }
 
 func (b *block) end() int64  { return b.start + b.used.Load() }

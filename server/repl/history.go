@@ -395,7 +395,7 @@ func (h *History) trim() {
 		h.head = b.next.Load()
 		h.bytes -= size
 		h.memory -= b.memory()
-		if len(b.data) == h.blockBytes() && len(h.spares)*len(b.data) < spareBytesMax && b.start > h.dubious {
+		if !b.isLent && len(b.data) == h.blockBytes() && len(h.spares)*len(b.data) < spareBytesMax && b.start > h.dubious {
 			h.spares = append(h.spares, b)
 		}
 	}

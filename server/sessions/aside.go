@@ -43,7 +43,7 @@ func (c *Coverage) Flush() {
 		c.SendAside(asideReceipts, b)
 	} else {
 		for _, parts := range inPieces(b) {
-			c.SendAside(parts...)
+			c.LendAside(parts...)
 		}
 	}
 	c.message.Reset()
@@ -55,9 +55,9 @@ func (c *Coverage) sendEnd() {
 	c.SendAside(asideReceipts, end.Bytes())
 }
 
-// Opening returns the encoded messages that a newly connected replica gets first (see [Coverage.opening]), or nil. It
-// implements primary.Sessions.
-func (c *Coverage) Opening() (wire []byte) {
+// Opening returns the encoded messages that a newly connected replica gets first (see [Coverage.opening]), in parts, or
+// nil. It implements primary.Sessions.
+func (c *Coverage) Opening() (wire [][]byte) {
 	c.checkHistory()
 	if !c.isLeading() {
 		return nil
@@ -79,11 +79,9 @@ func (c *Coverage) Opening() (wire []byte) {
 // opening returns the messages that a replica needs before any other: a copy of the receipts (records of which session
 // requests have run), the cached scripts and the last hog. Each message is a list of byte slices.
 func (c *Coverage) opening() [][][]byte {
-	var table receipts.Message
-	c.table.Copy(&table)
 	scripts := resp.AppendCommand(nil, c.Engine.Scripts().Export(scriptBytesMax)...)
 	hog := []byte(c.hog.String())
-	return append(inPieces(table.Bytes()), [][]byte{asideScripts, scripts}, [][]byte{asideHog, hog})
+	return append(inPieces(c.table.Copy()...), [][]byte{asideScripts, scripts}, [][]byte{asideHog, hog})
 }
 
 // sendScripts passes a change of the script cache on to the replicas. For a SCRIPT LOAD from a crash-protected session

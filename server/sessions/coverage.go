@@ -188,7 +188,7 @@ func (c *Coverage) lead() {
 	e.States.Set(c.leading, true)
 	e.Scripts().Watch(c.sendScripts)
 	for _, parts := range c.opening() {
-		c.SendAside(parts...)
+		c.LendAside(parts...)
 	}
 }
 

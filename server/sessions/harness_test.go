@@ -63,7 +63,7 @@ func newNode(t *testing.T) *node {
 	n.Engine.Effects.SetStream(n)
 	n.barrier = barrier.Attach(n.Engine)
 	n.conns.Open(&n.Engine.Front)
-	n.keeper.Open(sessions.Options{Engine: n.Engine, Log: log, SendAside: n.sendAside})
+	n.keeper.Open(sessions.Options{Engine: n.Engine, Log: log, SendAside: n.sendAside, LendAside: n.sendAside})
 	return n
 }
 

@@ -1,7 +1,6 @@
 package sessions
 
 import (
-	"slices"
 	"strconv"
 )
 
@@ -9,17 +8,25 @@ import (
 // pieces. That keeps a replica's input buffer small, and lets the replica check once, before the first piece, whether
 // it has the memory for the whole.
 
-// pieceBytes is the size of the pieces in which a long message is sent to replicas. It is large enough that repl.Aside
-// refers to a piece instead of copying it.
+// pieceBytes is the size of the pieces in which a long message is sent to replicas.
 const pieceBytes = 2 << 20
 
-// inPieces splits a long receipts.Message for sending to replicas: first an asideLong message with the total length,
-// then one asidePiece message per piece. Each is returned as a list of byte slices.
-func inPieces(message []byte) [][][]byte {
-	all := [][][]byte{{asideLong, strconv.AppendInt(nil, int64(len(message)), 10)}}
-	for piece := range slices.Chunk(message, pieceBytes) {
-		all = append(all, [][]byte{asidePiece, piece})
+// inPieces splits a long receipts.Message, the concatenation of parts, for sending to replicas: first an asideLong
+// message with the total length, then one asidePiece message per piece. Each is returned as a list of byte slices.
+func inPieces(parts ...[]byte) [][][]byte {
+	all := [][][]byte{nil}
+	length := 0
+	for _, part := range parts {
+		for len(part) > 0 {
+			if length%pieceBytes == 0 {
+				all = append(all, [][]byte{asidePiece})
+			}
+			n := min(len(part), pieceBytes-length%pieceBytes)
+			all[len(all)-1] = append(all[len(all)-1], part[:n])
+			part, length = part[n:], length+n
+		}
 	}
+	all[0] = [][]byte{asideLong, strconv.AppendInt(nil, int64(length), 10)}
 	return all
 }
 

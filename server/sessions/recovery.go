@@ -1,7 +1,6 @@
 package sessions
 
 import (
-	"bytes"
 	"slices"
 
 	"valkey/frontend/command"
@@ -44,7 +43,6 @@ func (c *Coverage) find(r *recovery) (isFinal bool) {
 	}
 	if sealed := r.found.State; sealed != nil {
 		r.user, r.found.State, r.isProven = unseal(r.question.Ticket, sealed)
-		r.found.Replies = bytes.Clone(r.found.Replies)
 	}
 	return true
 }

@@ -4,7 +4,6 @@ package ha_test
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -233,11 +232,7 @@ func TestClientThatSendsEverythingFirstOutlastsACrash(t *testing.T) {
 	requests := []byte(strings.Repeat("GET v\r\nINCR n\r\nEXISTS "+padding+"\r\n", half))
 	_ = c.Send(requests) // The replies show a failure.
 	says(t, primary, fmt.Sprint(half), "GET", "n")
-	// The successor copies 16 MB of receipts for its replica under the engine lock. With Crash's short down-after, a busy
-	// machine could stretch that into a second failover.
-	if err := errors.Join(f.SetDownAfter(t.Context(), 10*time.Second), f.Kill(syscall.SIGKILL, primary)); err != nil {
-		t.Fatal(err)
-	}
+	f.Crash(t, primary)
 	_ = c.Send(requests)
 	for n := 1; n <= 2*half && !t.Failed(); n++ {
 		c.play("=> "+value, fmt.Sprint("=> ", n), "=> 0")

@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"bytes"
 	"math"
 	"slices"
 
@@ -52,19 +51,24 @@ func (h *host) lead() {
 // replicas a copy of its receipt table.
 func (h *host) activate() {
 	h.lead()
-	h.table.Copy(&h.message)
 	h.publish(true)
 }
 
 // publish completes the pending message of receipts, applies it to this server's table, and queues it for the replicas.
-// They get it before anything that was added to the replication stream since the previous message.
+// They get it before anything that was added to the replication stream since the previous message. With isCopy, it
+// begins with a copy of the table.
 func (h *host) publish(isCopy bool) {
+	var parts [][]byte
+	if isCopy {
+		parts = h.table.Copy()
+	}
 	if committed := h.committed(); h.table.Active() && committed > 0 {
 		h.message.Commit(committed)
 		h.line.committed = h.s.last.upTo(committed)
 	}
-	h.apply(h.message.Bytes())
-	l := letter{bytes: bytes.Clone(h.message.Bytes()), before: h.published, isCopy: isCopy, line: h.line}
+	message := slices.Concat(append(parts, h.message.Bytes())...)
+	h.apply(message)
+	l := letter{bytes: message, before: h.published, isCopy: isCopy, line: h.line}
 	for _, r := range h.s.replicas {
 		if to := h.k.host(r); to.isFed() && !to.older {
 			to.feed.queue = append(to.feed.queue, l)
@@ -109,9 +113,7 @@ func (k *keptSessions) linked(s *server) {
 	h, from := k.host(s), k.hosts[s.strict.source]
 	h.feed = feed{reader: s.reader}
 	if from != nil && from.s.primary == "" && from.table.Active() && !h.older {
-		var m receipts.Message
-		from.table.Copy(&m)
-		h.feed.queue = []letter{{bytes: m.Bytes(), isCopy: true, line: from.line}}
+		h.feed.queue = []letter{{bytes: slices.Concat(from.table.Copy()...), isCopy: true, line: from.line}}
 	}
 }
 

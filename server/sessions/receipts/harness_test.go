@@ -2,6 +2,7 @@ package receipts
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"valkey/frontend/keep"
@@ -40,9 +41,7 @@ func newPrimary(t testing.TB) *primary {
 
 func copyOf(t testing.TB, original *Table) (copied Table) {
 	t.Helper()
-	var m Message
-	original.Copy(&m)
-	if err := copied.Apply(m.Bytes(), 0); err != nil {
+	if err := copied.Apply(slices.Concat(original.Copy()...), 0); err != nil {
 		t.Fatal(err)
 	}
 	return copied

@@ -27,6 +27,8 @@ const (
 	// unconfirmedMax is how many anchors (points from which a session could resume on another server) a Trail remembers
 	// while they await the front port's confirmation.
 	unconfirmedMax = 4096
+	// lentMin is the length from which Table.Copy refers to a reply instead of copying it.
+	lentMin = 512
 	// bufferKept is the capacity of the largest buffer that is kept for reuse.
 	bufferKept = 64 << 10
 )

@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"math"
-	"slices"
 )
 
 // Key identifies a session in a [Table]. It is a hash of the session's ticket, a secret that the Key must not reveal.
@@ -108,7 +107,6 @@ func (m *Message) state(state []byte) {
 // session's last replies bytes of output, up to position r.output.
 func (m *Message) receipt(r receipt, confirmed, replies uint64) {
 	m.add(entryReceipt, r.number, uint64(r.end), r.taken, r.output, confirmed, replies)
-	m.bytes = slices.Grow(m.bytes, int(replies)+commitBytes)
 }
 
 func (m *Message) add(entry byte, numbers ...uint64) {

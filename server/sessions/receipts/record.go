@@ -23,6 +23,8 @@ type record struct {
 	// replies is the session's output from position from up to the last receipt's output.
 	replies []byte
 	from    uint64
+	// isLent is set if others refer to the memory of replies, which may then grow but not be overwritten.
+	isLent bool
 	// state is the session's encrypted state, which goes into each new receipt until a message from the primary changes
 	// it.
 	state     []byte
@@ -69,8 +71,8 @@ func (r *record) keepReplies(from uint64, rest []byte) {
 	switch {
 	case len(rest) > bufferKept:
 		r.replies = rest
-	case cap(r.replies) > bufferKept:
-		r.replies = slices.Clone(rest)
+	case cap(r.replies) > bufferKept || r.isLent:
+		r.replies, r.isLent = slices.Clone(rest), false
 	default:
 		r.replies = append(r.replies[:0], rest...)
 	}
@@ -83,7 +85,7 @@ func (r *record) cutAt(offset int64) {
 
 func (r *record) last() receipt { return r.receipts[len(r.receipts)-1] }
 
-// between returns the session's output between two positions, and reports whether the record has all of it.
+// between lends the session's output between two positions, and reports whether the record has all of it.
 func (r *record) between(from, to uint64) (replies []byte, ok bool) {
 	if from == to {
 		return nil, true
@@ -91,11 +93,13 @@ func (r *record) between(from, to uint64) (replies []byte, ok bool) {
 	if from < r.from || from > to || to-r.from > uint64(len(r.replies)) {
 		return nil, false
 	}
-	return r.replies[from-r.from : to-r.from], true
+	r.isLent = true
+	return slices.Clip(r.replies[from-r.from : to-r.from]), true
 }
 
-// copyInto appends to m the entries from which another server can rebuild r.
-func (r *record) copyInto(m *Message) {
+// copyInto appends to m the entries from which another server can rebuild r. At each long reply, it moves m's bytes
+// and then that reply to the end of parts.
+func (r *record) copyInto(m *Message, parts [][]byte) [][]byte {
 	at := r.from
 	var state []byte
 	for _, each := range r.receipts {
@@ -106,7 +110,12 @@ func (r *record) copyInto(m *Message) {
 		// An earlier receipt may end before the kept replies begin, and then gets none.
 		replies, _ := r.between(at, each.output)
 		m.receipt(each, 0, uint64(len(replies)))
-		m.bytes = append(m.bytes, replies...)
+		if len(replies) < lentMin {
+			m.bytes = append(m.bytes, replies...)
+		} else {
+			parts, m.bytes = append(parts, m.bytes, replies), nil
+		}
 		at = max(at, each.output)
 	}
+	return parts
 }

@@ -91,7 +91,7 @@ func (t *Table) includes(p keep.Point, offset int64) bool {
 type Finding struct {
 	// Ran is how many bytes of the session's input have already run, for keep.Outcome.Ran.
 	Ran uint64
-	// Replies are the replies to those requests. They are valid until the table changes.
+	// Replies are the replies to those requests. They never change.
 	Replies []byte
 	State   []byte
 	// Offset is the replication offset up to which the session has seen the data. The Finding is final once that offset is
@@ -133,18 +133,20 @@ func (t *Table) Expire(m *Message, nowMs int64, isLive func(Key) bool) {
 	}
 }
 
-// Copy adds entries to the message m that make any table that applies them equal to t. t must be active.
-func (t *Table) Copy(m *Message) {
+// Copy returns, in parts, a message that makes any table equal to t, which must be active. Long replies are not copied,
+// so their size costs no time. The parts never change.
+func (t *Table) Copy() (parts [][]byte) {
+	m := new(Message)
 	m.add(entryCopy, uint64(t.expired), uint64(len(t.tenures)))
-	m.hasSession = false
 	for _, each := range t.tenures {
 		m.numbers(each.id, uint64(each.start))
 	}
 	for _, key := range slices.SortedFunc(maps.Keys(t.records), func(a, b Key) int { return bytes.Compare(a[:], b[:]) }) {
 		m.turnTo(key)
-		t.records[key].copyInto(m)
+		parts = t.records[key].copyInto(m, parts)
 	}
 	m.Commit(t.committed)
+	return append(parts, m.bytes)
 }
 
 func (t *Table) remove(key Key) {

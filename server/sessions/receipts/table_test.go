@@ -2,6 +2,7 @@ package receipts
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 
@@ -231,7 +232,7 @@ func TestTheFormOfAMessage(t *testing.T) {
 	p := newPrimary(t)
 	s := p.open(1)
 	p.message.End()
-	p.table.Copy(&p.message)
+	p.message.bytes = append(p.message.bytes, slices.Concat(p.table.Copy()...)...)
 	s.write("A")
 	p.message.Forget(Key{2})
 	p.message.expire(Key{2})
@@ -285,4 +286,24 @@ func FuzzApply(f *testing.F) {
 			t.Fatalf("after all has expired, the table is %+v", p.table)
 		}
 	})
+}
+
+// TestACopySharesRepliesAndOutlastsThem: a copy is sent while the table goes on changing.
+func TestACopySharesRepliesAndOutlastsThem(t *testing.T) {
+	for _, size := range []int{lentMin, bufferKept / 2, 2 * bufferKept} {
+		s := newPrimary(t).open(1)
+		reply := strings.Repeat("A", size)
+		s.wantAt(s.write(reply), ran(1, reply))
+		parts := s.p.table.Copy()
+		stored := &s.p.table.records[s.key].replies[0]
+		if !slices.ContainsFunc(parts, func(part []byte) bool { return &part[0] == stored }) {
+			t.Errorf("a reply of %d bytes is copied", size)
+		}
+		before := slices.Concat(parts...)
+		s.settle()
+		s.wantAt(s.write("B"), ran(1, "B"))
+		if !slices.Equal(slices.Concat(parts...), before) {
+			t.Errorf("a later receipt has changed the copy of a reply of %d bytes", size)
+		}
+	}
 }

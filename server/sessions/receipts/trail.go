@@ -118,7 +118,7 @@ func (t *Trail) Write(m *Message, table *Table, unsent *resp.Writer, taken uint6
 		m.state(state.Sealed)
 	}
 	m.receipt(r, t.confirmed.output, r.output-t.logged)
-	m.bytes = t.sent.appendTo(m.bytes)
+	m.bytes = t.sent.appendTo(slices.Grow(m.bytes, int(r.output-t.logged)+commitBytes))
 	m.bytes = appendEnd(m.bytes, unsent, int(max(t.logged, t.sent.to)-t.sent.to))
 	t.skipTo(r.output)
 }
