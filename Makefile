@@ -237,10 +237,10 @@ compat: ## beside a real Valkey (VALKEY=<its folder>) and Redis: replies, links,
 	$(if $(REWRITE),,VALKEY=$(abspath $(VALKEY)) $(call tests,compat) -tags $(TAGS),compat -count=1 ./testenv/interop)
 
 .PHONY: bench
-bench: build ## Go benchmarks; the server under load, beside an empty one, VALKEY=<its folder> and REDIS=<its folder>; without ARGS, the front port
+bench: build ## Go benchmarks; the server under load, beside an empty one, VALKEY=<its folder> and REDIS=<its folder>; without ARGS, whole fleets and the front port
 	go test -run '^$$' -bench '$(BENCH)' -benchmem -benchtime 200ms $(PKG)
 	go run ./tools/bench -ours bin $(if $(VALKEY),-theirs $(abspath $(VALKEY))) $(if $(REDIS),-redis $(abspath $(REDIS))) $(ARGS)
-	$(if $(ARGS),,go run ./tools/benchha -ours bin $(if $(VALKEY),-theirs $(abspath $(VALKEY))) -only front)
+	$(if $(ARGS),,go run ./tools/benchha -ours bin $(if $(VALKEY),-theirs $(abspath $(VALKEY))) -only fleets,front)
 
 # What a fleet runs: ours, or the programs in VALKEY=<folder>.
 FLEET := go run ./tools/fleet -bin $(if $(VALKEY),$(abspath $(VALKEY)),bin -http -shipped) $(if $(filter-out 0,$(STRICT)),-strict) \
