@@ -86,7 +86,7 @@ func (l *Loop) write(c *Conn) (n int, errno unix.Errno) {
 		return sockets.Write(c.fd, c.out.first.bytes[c.out.sent:])
 	}
 	iov := c.out.vectors(l.iov[:0])
-	c.out.offer(len(iov))
+	c.out.offer(min(len(iov), chunksOffered))
 	n, errno = rawWritev(c.fd, iov)
 	clear(iov)
 	return n, errno

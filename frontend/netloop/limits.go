@@ -79,7 +79,9 @@ const (
 	flushMax = 1 << 20
 
 	// chunksPerWrite is the most chunks in one writev.
-	chunksPerWrite = 64
+	chunksPerWrite = 256
+	// chunksOffered is how many of those count against the output limits; see resp.Unsent.Offered.
+	chunksOffered = 64
 
 	// coalesceMax is the longest reply that is copied into the spare capacity of the previous chunk, instead of becoming a
 	// separate chunk.

@@ -1,6 +1,7 @@
 package netloop
 
 import (
+	"math/rand/v2"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -52,5 +53,23 @@ func TestRequestBeyondTheAllowanceIsSkipped(t *testing.T) {
 	for _, args := range [][]string{{"LEN", big}, {"COUNT", big, "", big, "x"}, many} {
 		c.send(request("PING") + request(args...) + request("ECHO", "next"))
 		c.expect("+PONG", "-ERR "+ErrNoMemory.Error(), "$4", "next")
+	}
+}
+
+// The sizes make requests end before, at and behind the end of a read, and of the shared buffer.
+func TestPipelinesOfBigArgumentsStayWhole(t *testing.T) {
+	s := start(t, Config{}, &echo{})
+	random := rand.New(rand.NewPCG(1, 2))
+	for range 3 {
+		c := dial(t, s)
+		var requests strings.Builder
+		var replies []string
+		for i := range 40 {
+			value := strings.Repeat(strconv.Itoa(100+i), (bigArgument+random.IntN(readBigMax))/3)
+			requests.WriteString(request("ECHO", value, value[:random.IntN(len(value))]) + request("PING"))
+			replies = append(replies, "$"+strconv.Itoa(len(value)), value, "+PONG")
+		}
+		c.send(requests.String())
+		c.expect(replies...)
 	}
 }

@@ -217,7 +217,7 @@ func (s *stream) AppendNext(b []byte, limit int) []byte {
 		c.out.advance(n, l.recycle)
 	}
 	// For the output limits, count the chunks that one write to a socket would have offered.
-	c.out.offer(min(max(c.out.chunks(), 1), chunksPerWrite))
+	c.out.offer(min(max(c.out.chunks(), 1), chunksOffered))
 	c.bytesOut.Add(uint64(len(b) - start))
 	l.tally.written += uint64(len(b) - start)
 	for box := c.source.Load(); box != nil && c.flow.Streams() && len(b) < end; {
