@@ -144,7 +144,7 @@ func (s *Storage) Settle() { s.appending.log.Settle() }
 
 // Vouched is Durable, and reports whether every write is fsynced at once, so that replies can wait for that offset.
 func (s *Storage) Vouched() (offset int64, ok bool) {
-	if !s.KeepsAll() || !s.appending.fed || s.schedule.Log.Waiting {
+	if s.config.Appendfsync != configs.FsyncAlways || !s.appending.fed || s.schedule.Log.Waiting {
 		return 0, false
 	}
 	return s.appending.log.Vouched()
