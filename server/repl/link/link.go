@@ -297,6 +297,7 @@ func (l *Link) Next() (*Batch, error) {
 	}
 	if s := l.main.socket; err == nil && s != nil && l.main.in.from == l.main {
 		b.Waited, s.waited = s.waited, false
+		s.in.MayBeBrisk = false // until SendSyncAck, since strict mode may have ended
 	}
 	return b, l.cause(err)
 }
