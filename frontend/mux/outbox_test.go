@@ -168,3 +168,34 @@ func TestWindowsAreEnforced(t *testing.T) {
 		t.Errorf("credit beyond the limit: %v", err)
 	}
 }
+
+func TestLongReplyKeepsItsTurnOnlyOnAFastLinkAmongItsLike(t *testing.T) {
+	const fast, slow, long = 1 << 30, 10 << 20, 1 << 20
+	for name, test := range map[string]struct {
+		rate          uint64
+		first, second int
+		finishes      bool
+	}{
+		"two long ones":  {fast, long, long, true},
+		"a slow link":    {slow, long, long, false},
+		"a shorter one":  {fast, long, 20 << 10, false},
+		"an endless one": {fast, 4 * long, long, false},
+	} {
+		p := newPair(t, 2)
+		for _, f := range p.flows {
+			p.back.Replenish(&f.receiver, 0, 8*long)
+		}
+		p.carry(math.MaxInt32)
+		p.out.Congested(test.rate)
+		first, second := p.flows[0], p.flows[1]
+		p.produce(first, test.first)
+		p.produce(second, test.second)
+		for second.received == 0 {
+			p.carry(1 << 10)
+			first.consumed = first.received
+		}
+		if finished := first.received == first.made; finished != test.finishes {
+			t.Errorf("%s: the second stream begins after %d of %d bytes", name, first.received, first.made)
+		}
+	}
+}

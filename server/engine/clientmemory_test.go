@@ -138,3 +138,23 @@ func TestEndlessReplyIsLimited(t *testing.T) {
 		}
 	}
 }
+
+// Nothing but the cron notices a short request that never ends.
+func TestIdleClientIsAccountedWhenItBeginsARequest(t *testing.T) {
+	const begun = 16 << 10
+	s := enginetest.New(t, families.All()...)
+	withLinks(s, "idle")
+	c, conn := s.Client("idle"), link(s, "idle")
+	s.Engine.Lock()
+	defer s.Engine.Unlock()
+	for range 3 {
+		s.Engine.Front.ClientsCron(1)
+	}
+	atRest := c.Memory
+	for _, conn.query = range []int{begun, 0} {
+		s.Engine.Front.ClientsCron(1)
+		if c.Memory != atRest+conn.query {
+			t.Errorf("with a query buffer of %d bytes the client has %d, and at rest %d", conn.query, c.Memory, atRest)
+		}
+	}
+}
