@@ -6,7 +6,8 @@
 //
 //   - A set is always an in-sync set: a primary and its in-sync replicas, the members. The sentinels issue numbered
 //     sets, and send them to the primary in orders. It leads a set by writing it into its stream, as a record.
-//   - The stream is committed up to the lowest offset that the set's replicas have acknowledged.
+//   - The stream is committed up to the lowest offset that the set's replicas have acknowledged. Under appendfsync
+//     always, replies also wait for the primary's own disk.
 //   - The lease is the primary's right to serve. Each replica grants it, for a second at most, by promising not to lead
 //     meanwhile. It does so when it acknowledges a probe (a PING in the stream) or answers a beat (a heartbeat on a
 //     second connection).
