@@ -29,7 +29,7 @@ type Gated struct {
 
 // NewGated takes over the socket of conn, and closes conn in any case.
 func NewGated(conn *net.TCPConn) (*Gated, error) {
-	defer conn.Close()
+	defer func() { _ = conn.Close() }() // The duplicate keeps the socket open.
 	g := &Gated{local: conn.LocalAddr(), remote: conn.RemoteAddr()}
 	g.sender.send = g.send
 	if err := g.open(conn); err != nil {
