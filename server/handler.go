@@ -39,7 +39,7 @@ func (h *handler) Run(r *netloop.Round) {
 	debug.SetPanicOnFault(true) // An invalid memory access on this goroutine becomes a panic, for reportCrash.
 	l, ok := r.Loop.State.(*lane)
 	if !ok {
-		l = &lane{conns: h.s.conns.ForLoop()}
+		l = &lane{conns: h.s.conns.ForLoop(), settle: h.s.storage.Settle}
 		r.Loop.State = l
 	}
 	reads := l.resolve(h.s.engine, r)
@@ -53,7 +53,9 @@ func (h *handler) Run(r *netloop.Round) {
 	}
 	clear(l.requests) // Stale entries would keep clients and their arguments alive.
 	l.rest = l.rest[:0]
-	h.s.storage.Settle()
+	if r.BeforeReplies == nil {
+		h.s.storage.Settle()
+	}
 }
 
 // share runs the part of an event-loop round that needs only the shared lock, and releases that lock. afterDue reports
@@ -92,6 +94,9 @@ func (h *handler) execute(r *netloop.Round, l *lane, shared bool) {
 	l.conns.FlushAll(r.TakeNotified())
 	h.s.tickBy(next, more)
 	r.Synced = e.Config.Appendonly && e.Config.Appendfsync == configs.FsyncAlways
+	if r.Synced && h.s.strict.SendsAhead() {
+		r.BeforeReplies = l.settle
+	}
 	e.Front.EndCycle(r.Loop.Index, clock.Read().Sub(start), commands)
 }
 

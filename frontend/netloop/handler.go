@@ -64,6 +64,8 @@ type Round struct {
 
 	// Synced is set by a handler that ends each round with an fsync. The next round then collects more requests.
 	Synced bool
+	// BeforeReplies, if the handler sets it, is called after the Sources have been written, and before any reply is.
+	BeforeReplies func()
 }
 
 // Take reports whether command i may be executed now and, if so, counts it as executed. The handler must call it

@@ -40,6 +40,9 @@ func (l *Loop) run() {
 	}
 	l.flushPulled() // before any reply, so that acknowledged writes are already on their way to the replicas
 	l.flushTaps()
+	if wait := l.round.BeforeReplies; wait != nil {
+		wait()
+	}
 	l.dropKilled()
 	l.flushAll()
 	l.followChanged()

@@ -17,7 +17,9 @@ type PubSub struct {
 	Journal *Journal
 	// Recorder is nil unless the server keeps recent messages, for subscribers that recover from a crash.
 	Recorder Recorder
-	encoded  [4][]byte
+	// Delivered counts the deliveries of published messages, apart from keyspace events and the sentinels' hellos.
+	Delivered uint64
+	encoded   [4][]byte
 }
 
 // Recorder is called for each published message, except keyspace events. kind is Channel or Shard.
@@ -203,7 +205,11 @@ func (f *Front) Publish(channel, message []byte) int {
 	if r := f.PubSub.Recorder; r != nil {
 		r.Record(Channel, channel, message)
 	}
-	return f.PublishEvent(channel, message)
+	n := f.PublishEvent(channel, message)
+	if string(channel) != HelloChannel {
+		f.PubSub.Delivered += uint64(n)
+	}
+	return n
 }
 
 // PublishEvent is Publish for a keyspace event. Each server generates its own events, so they bypass the Recorder.
@@ -224,7 +230,9 @@ func (f *Front) PublishShard(channel, message []byte) int {
 		r.Record(Shard, channel, message)
 	}
 	f.PubSub.record(Shard, channel, message)
-	return f.deliver(Shard, f.PubSub.Shards.byName[string(channel)], channel, message)
+	n := f.deliver(Shard, f.PubSub.Shards.byName[string(channel)], channel, message)
+	f.PubSub.Delivered += uint64(n)
+	return n
 }
 
 // A message of at least fanOutBytesMin bytes for at least fanOutSubscribersMin clients is cheaper to send from one

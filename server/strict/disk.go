@@ -23,6 +23,12 @@ func (m *Mode) onDisk() (offset int64, counts bool) {
 	return m.Storage.Vouched()
 }
 
+// SendsAhead reports whether the stream should leave before an event loop waits for the disk.
+func (m *Mode) SendsAhead() bool {
+	_, counts := m.onDisk()
+	return counts
+}
+
 // Conclude releases the replies that wait only for this server's disk, since the barrier is about to give up whatever
 // it holds. GuardsDisk then turns false, so they are still fsynced before they are sent.
 func (m *Mode) Conclude() { m.barrier.Commit(m.rules.Committed()) }

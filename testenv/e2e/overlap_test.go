@@ -72,6 +72,20 @@ func TestStrictReadShowsOnlyWhatThePrimarysDiskHas(t *testing.T) {
 	}
 }
 
+func TestStrictMessageFollowsTheWriteThatItAnnounces(t *testing.T) {
+	a, _ := slowPrimary(t, briefFlush, "--io-threads", "4")
+	for subscribe, publish := range map[string]string{"SUBSCRIBE": "PUBLISH", "SSUBSCRIBE": "SPUBLISH"} {
+		listener, value := a.Client(t), "value-"+publish
+		listener.Do(subscribe, "news")
+		if err := a.Client(t).Send([]byte("SET k " + value + "\r\n" + publish + " news done\r\n")); err != nil {
+			t.Fatal(err)
+		}
+		if message := next(t, listener); !a.hasLogged(value) {
+			testenv.Lost(t, "%v arrives before the primary's log has the write", message)
+		}
+	}
+}
+
 // The replicas have the write first, which is all that either command waits for.
 func TestStrictPrimaryAnswersBeforeItLeaves(t *testing.T) {
 	for _, command := range []string{"SHUTDOWN NOSAVE", "FAILOVER TIMEOUT 1400"} {

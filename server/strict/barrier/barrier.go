@@ -56,8 +56,9 @@ type Barrier struct {
 	// offset is not known yet (markPending).
 	releaseDue bool
 
-	// hasUntracked is the next result of TakeUntracked.
+	// hasUntracked makes the next TakeUntracked true, and delivered is PubSub.Delivered as of the last one.
 	hasUntracked bool
+	delivered    uint64
 	// refs is scratch space for a command's keys.
 	refs []command.KeyRef
 }

@@ -188,9 +188,11 @@ func (b *Barrier) noteEffect(e *observe.Effect) {
 	}
 }
 
-// TakeUntracked reports whether the AOF has got an effect since the last call for which no reply is held.
+// TakeUntracked reports whether there has been output since the last call that is not held, although it may tell of a
+// write: a reply to an effect that only the AOF gets, or a Pub/Sub message.
 func (b *Barrier) TakeUntracked() bool {
-	had := b.hasUntracked
-	b.hasUntracked = false
+	delivered := b.server.Front.PubSub.Delivered
+	had := b.hasUntracked || delivered != b.delivered
+	b.hasUntracked, b.delivered = false, delivered
 	return had
 }
