@@ -97,6 +97,7 @@ func TestRewriteBeginsThoughTheLogIsNeverIdle(t *testing.T) {
 		w, _ := r.log.Begin(aof.FormatCommands, false) // After an error the wait below fails.
 		begun.Store(w)
 	}()
+	wait(t, "it asks for an fsync", func() bool { return r.log.Status().Syncing > 0 })
 	wait(t, "the rewrite begins", func() bool {
 		r.endBatch(true)
 		disk.end <- struct{}{}
