@@ -31,9 +31,10 @@ func (s *Server) lacks(other *Server) bool {
 }
 
 // Divergence returns a warning that names the servers holding writes that the fleet's newest data lacks
-// ([Situation.Diverged]), if there are any.
+// ([Situation.Diverged]), if there are any. It leaves out those that are being told to yield: the warning asks for
+// FORCE, and they rejoin without it.
 func (v *Situation) Divergence() (w warning.Warning) {
-	list := v.Diverged()
+	list := slices.DeleteFunc(v.Diverged(), v.MustYield)
 	if len(list) == 0 {
 		return w
 	}

@@ -117,6 +117,9 @@ func TestLateServerYieldsOnlyToAWitness(t *testing.T) {
 		if got := v.MustYield(v.a); got != c.yields || len(v.Diverged()) != 1 {
 			t.Errorf("%s: the server must yield: %t; %d have diverged", name, got, len(v.Diverged()))
 		}
+		if w := v.Divergence(); w.Found() == c.yields {
+			t.Errorf("%s: the warning is %q", name, w)
+		}
 	}
 }
 
