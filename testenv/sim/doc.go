@@ -47,7 +47,7 @@
 //	stray-writes           strict: a restarted primary writes without an in-sync set       nothing-lost
 //	primary-stranded       strict: the primary is cut off from its replicas only           keeps-serving
 //	machine-stays-off      strict: one server returns late from a power cut                nothing-lost, fresh-values
-//	slow-fsync             strict: a replica acknowledges 200 ms late                      nothing-lost, keeps-serving
+//	slow-fsync             strict: a server's fsyncs take 200 ms                           nothing-lost, keeps-serving
 //	slow-link              strict: a replica's link has little bandwidth                   writes-resume
 //	server-busy            strict: a long command stops the engine, but not the beats      writes-resume
 //	disk-hangs             strict: the same, while the server waits for its disk           writes-resume

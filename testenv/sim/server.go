@@ -118,7 +118,7 @@ type server struct {
 	// logEnd is the end of the append-only file as a power cut has torn it, or nil if the file is intact.
 	logEnd []byte
 
-	// slowDiskTill is the time until which each acknowledgement waits for a slow fsync.
+	// slowDiskTill is the time until which each acknowledgement, or a primary's reply, waits for a slow fsync.
 	slowDiskTill time.Duration
 	// straysTill is the time until which the server, as a primary, writes without an in-sync set.
 	straysTill time.Duration

@@ -14,8 +14,13 @@ import (
 // smallStrict is like small, but in strict mode. It returns once all three servers are in the in-sync set.
 func smallStrict(t *testing.T, neighbour bool) *Fleet {
 	t.Helper()
+	return seededStrict(t, 1, neighbour)
+}
+
+func seededStrict(t *testing.T, seed uint64, neighbour bool) *Fleet {
+	t.Helper()
 	f := begin(t, Shape{
-		Seed: 1, Sentinels: 3, Primaries: 1, Replicas: 2, Quorum: 2, DownAfter: time.Second, Timeout: 10 * time.Second,
+		Seed: seed, Sentinels: 3, Primaries: 1, Replicas: 2, Quorum: 2, DownAfter: time.Second, Timeout: 10 * time.Second,
 		MinSync: 1, Neighbour: neighbour,
 	})
 	f.Run(15 * time.Second)

@@ -90,6 +90,10 @@ type strictProcess struct {
 	// file is the fsynced part of the append-only file. It stays readable after this process has ended.
 	file   snapshot
 	naming strict.Naming
+	// syncsAt is the earliest time at which a primary's next background fsync ends.
+	syncsAt time.Duration
+	// reported is the offset in the last report to a sentinel.
+	reported int64
 
 	// damaged is set if the process started from a file that failed its checksums.
 	damaged bool
@@ -185,9 +189,20 @@ func (s *server) startStrict(how restart) {
 	s.check.promises.restarted(s, hidesLoss)
 }
 
-// sync simulates the fsync of appendfsync always. It is called before the server sends a new in-sync set, a report to a
-// sentinel, an acknowledgement or a reply. A primary's writes, however, may reach its replicas before the fsync.
+// sync simulates the fsync of appendfsync always. It is called before the server sends a new in-sync set, an
+// acknowledgement or a reply. A serving primary's writes, however, may reach its replicas and its reports before that.
 func (s *server) sync() { s.strict.file, s.strict.keepsID = s.snapshot(), s.logs && s.minSync > 0 }
+
+// syncInBackground may end a primary's fsync, which takes several ticks during faults, and slowSync on a slow disk.
+func (s *server) syncInBackground() {
+	if slow := s.check.promises.storm && !s.w.Chance(4); !s.logs || slow || s.w.Now < s.strict.syncsAt {
+		return
+	}
+	s.sync()
+	if s.w.Now < s.slowDiskTill {
+		s.strict.syncsAt = s.w.Now + slowSync
+	}
+}
 
 // hold sets the server's data to the history that ends in e, and records s as a holder (keeper) of each command in it.
 func (s *server) hold(e *effect) {
@@ -265,8 +280,11 @@ func (s *server) obey(word string) string {
 		s.hangUp()
 		s.retryAt = s.w.Now + syncset.DetachFor
 	}
-	s.sync()
+	if overlaps := s.logs && s.strict.rules.LeaseLeft(s.clock()) > 0; !overlaps {
+		s.sync()
+	}
 	r := s.strict.rules.Report(s.holdings(), s.clock())
+	s.strict.reported = r.Offset
 	r.TakesHints = r.TakesHints && !s.strict.older
 	r.TakesSilence = r.TakesSilence && !s.strict.older
 	r.TakesChoice = r.TakesChoice && !s.strict.older
@@ -294,9 +312,7 @@ func (s *server) lead() {
 // serveStrictly runs one tick of a strict primary. One client writes, and waits for each reply. Others read.
 func (s *server) serveStrictly(writable bool) {
 	p := s.strict
-	if slow := s.check.promises.storm && !s.w.Chance(4); s.logs && !slow {
-		s.sync()
-	}
+	s.syncInBackground()
 	p.rules.Turn(s.last.place().Offset, s.clock())
 	s.lead()
 	nextProbe := p.rules.NextProbe
