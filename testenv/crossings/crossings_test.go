@@ -164,9 +164,9 @@ func TestListOfCI(t *testing.T) {
 	for pair := range pairsOf(allCrossings()) {
 		// CI builds no earlier release, and has no time for the long operator event or to wait for writes that never resume.
 		// Of the states and events that are specific to a strict cluster, it has time for only one. Of the mistakes,
-		// it has time for two.
+		// it has time for two, and of the power cuts for one.
 		exempt := slices.Contains([]string{
-			"last-release", "operator", "breakage", "late-replica", "stall-twice",
+			"last-release", "operator", "breakage", "late-replica", "stall-twice", primaryPowerCut,
 			movingIn, adoption, shardRemoval, "new-machine", "old-folders", "stale-successor",
 			wrongTime, wrongFile, editedSwitch, abandonedTask, abandonedRunbook,
 		}, pair[0])

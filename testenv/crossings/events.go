@@ -77,6 +77,14 @@ var events = []*event{
 		name: damagedRestart, harm: killsAll, happen: restartDamaged,
 		fits: func(c crossing) bool { return c.mode.isStrict() && c.persistence == aofAlways },
 	},
+	{
+		name: primaryPowerCut, harm: killsPrimary, needs: needsPowerCuts, fits: canLosePower,
+		install: installPowerCuts, happen: cutPrimaryPower,
+	},
+	{
+		name: fleetPowerCut, harm: killsAll, needs: needsPowerCuts, fits: canLosePower,
+		install: installPowerCuts, happen: cutFleetPower,
+	},
 	{name: backup, fits: hasSentinels, worksWithoutMachine: true, happen: backUp},
 	{name: restoration, fits: hasSentinels, worksWithoutMachine: true, prepare: prepareRestore, happen: restore},
 	{name: "config-set", fits: hasSentinels, worksWithoutMachine: true, happen: changeSetting},

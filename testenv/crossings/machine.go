@@ -23,7 +23,7 @@ const stopMax = 15 * time.Second
 type machine struct {
 	*lab.Host
 	server, sentinel *process
-	// disk is nil unless the trial has an operator.
+	// disk is nil unless the trial has an operator or a power cut.
 	disk *disk
 	// isolated says that the machine is cut off from the others. Clients still reach it.
 	isolated atomic.Bool

@@ -6,6 +6,7 @@
 // each combination must preserve. trial.go runs one combination, and checks.go checks the outcome. operator.go is the
 // event of a random sequence: it takes the steps of steps.go on the disks of disks.go, and survey.go checks it.
 // mistakes.go has the events in which that operator makes one mistake, which survey.go checks too.
+// powercuts.go cuts the power of those disks while a replica is ahead of its primary's disk.
 // foretold.go is the event that compares the answers of forecasts.go with the outcome of a failover, after faults that
 // scenarios.go chooses from breakages.go. shards.go has the topology of a strict cluster, and shardevents.go the states
 // and events specific to it. comparison.go runs a trial on the programs of references.go too, costs.go counts the harm

@@ -71,24 +71,14 @@ func label(m *machine) string {
 }
 
 // cutPower cuts the power of one, two or all machines at the same moment. They stay off.
-func (o *operator) cutPower() (err error) {
+func (o *operator) cutPower() error {
 	victims := o.shuffled()[:[]int{1, 2, 2, 3}[o.random.IntN(4)]]
 	var labels []string
 	for _, m := range victims {
 		labels = append(labels, label(m))
 	}
 	o.note("power-cut %s", strings.Join(labels, ", "))
-	for _, m := range victims {
-		for _, p := range m.processes() {
-			p.child.Signal(syscall.SIGSTOP)
-		}
-	}
-	for _, m := range victims {
-		err = errors.Join(err, m.disk.cutPower())
-		m.stop(syscall.SIGKILL)
-		err = errors.Join(err, m.disk.remount())
-	}
-	return err
+	return cutPowerOf(victims)
 }
 
 func (o *operator) start(m *machine) error {
