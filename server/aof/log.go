@@ -261,7 +261,7 @@ func (l *Log) syncedOffset() int64 {
 	case m.doubted != nil:
 		return l.offsetOf(m.markTrusted)
 	case m.synced >= m.effects && m.policy != Never:
-		return l.offsetOf(m.markAppended)
+		m.markSynced = m.markAppended // The offset must not fall back at the next append.
 	}
 	return l.offsetOf(m.markSynced)
 }

@@ -73,6 +73,27 @@ func TestAGuardedBatchDoesNotExcuseAnEarlierOne(t *testing.T) {
 	r.wantVouched(2)
 }
 
+// The stream also grows without writes, as by the probes of an idle primary.
+func TestVouchedOffsetNeverFallsBack(t *testing.T) {
+	r, _ := startSlow(t)
+	r.appended = 5
+	r.log.Mark(place(r.appended))
+	r.wantVouched(5)
+	r.endBatch(true)
+	r.wantVouched(5)
+}
+
+func TestLoopsWaitForANewDataID(t *testing.T) {
+	r, disk := startSlow(t)
+	at := place(1)
+	at.Data = "new"
+	r.log.Mark(at)
+	r.log.EndBatch(true)
+	time.AfterFunc(10*time.Millisecond, func() { disk.end <- struct{}{} })
+	r.log.Settle()
+	r.wantVouched(1)
+}
+
 func TestLoopsWaitForADiskThatHangs(t *testing.T) {
 	r, disk := startSlow(t)
 	r.endBatch(true)

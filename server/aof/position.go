@@ -156,6 +156,9 @@ func (l *Log) note(full bool) {
 	if setChanged || n.behind && n.at.Data != "" {
 		l.mu.effects = l.mu.appended
 	}
+	if setChanged { // Reports to the sentinels name both, and nothing holds those back.
+		l.mu.overlap.awaited = l.end()
+	}
 	n.written, n.behind = n.at, false
 }
 
