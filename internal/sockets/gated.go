@@ -89,7 +89,7 @@ func (g *Gated) setGate(op int) error {
 
 // sender is the state of one Write. It is kept in the connection so that a write allocates nothing.
 type sender struct {
-	sync.Mutex
+	mu   sync.Mutex
 	send func(fd uintptr)
 	rest []byte
 	err  error
@@ -98,8 +98,8 @@ type sender struct {
 // Write implements net.Conn. A full socket blocks the thread, so it suits a peer that gets little.
 func (g *Gated) Write(b []byte) (int, error) {
 	s := &g.sender
-	s.Lock()
-	defer s.Unlock()
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	s.rest, s.err = b, nil
 	closed := g.rawSocket.Control(s.send)
 	return len(b) - len(s.rest), g.failed("write", cmp.Or(closed, s.err))
