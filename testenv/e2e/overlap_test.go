@@ -51,7 +51,8 @@ func TestStrictReplyWaitsForThePrimarysDisk(t *testing.T) {
 		if err := c.Send(fmt.Appendf(nil, request+"\r\n", value)); err != nil {
 			t.Fatal(err)
 		}
-		if reply := next(t, c); !a.hasLogged(value) {
+		reply := next(t, c)
+		if !a.hasLogged(value) {
 			testenv.Lost(t, "%q is answered with %v before the primary's log has it", request, reply)
 		}
 	}
@@ -80,7 +81,8 @@ func TestStrictMessageFollowsTheWriteThatItAnnounces(t *testing.T) {
 		if err := a.Client(t).Send([]byte("SET k " + value + "\r\n" + publish + " news done\r\n")); err != nil {
 			t.Fatal(err)
 		}
-		if message := next(t, listener); !a.hasLogged(value) {
+		message := next(t, listener)
+		if !a.hasLogged(value) {
 			testenv.Lost(t, "%v arrives before the primary's log has the write", message)
 		}
 	}
