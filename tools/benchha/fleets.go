@@ -139,9 +139,10 @@ func (l fleetLoad) send(ctx context.Context, generator string, port, requests in
 	if err != nil {
 		return 0, fmt.Errorf("%w: %s", err, out)
 	}
-	rows, err := csv.NewReader(strings.NewReader(string(out))).ReadAll()
-	if err != nil || len(rows) != 2 || len(rows[1]) < 2 {
+	lines := strings.Split(strings.TrimSpace(string(out)), "\n") // Warnings and the headings come first.
+	row, err := csv.NewReader(strings.NewReader(lines[len(lines)-1])).Read()
+	if err != nil || len(row) < 2 {
 		return 0, fmt.Errorf("the generator reports no rate: %s", out)
 	}
-	return strconv.ParseFloat(rows[1][1], 64)
+	return strconv.ParseFloat(row[1], 64)
 }
