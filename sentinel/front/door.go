@@ -14,7 +14,7 @@ import (
 )
 
 // door is a listening socket on which an event loop accepts clients itself. A client that needs no wait, as is usual,
-// then becomes a session without a goroutine and with a third of the system calls. It implements core.Owner.
+// then becomes a session without a goroutine and with fewer system calls. It implements core.Owner.
 type door struct {
 	socket *wire
 	// isKnocked is set from an event until the loop accepts.

@@ -5,9 +5,9 @@ import (
 	"net"
 	"slices"
 
-	"valkey/internal/sockets"
-
 	"golang.org/x/sys/unix"
+
+	"valkey/internal/sockets"
 )
 
 // poller holds an event loop's epoll descriptor, and bell, an eventfd through which other goroutines wake the loop.

@@ -188,8 +188,8 @@ func (b *Barrier) noteEffect(e *observe.Effect) {
 	}
 }
 
-// TakeUntracked reports whether there has been output since the last call that is not held, although it may tell of a
-// write: a reply to an effect that only the AOF gets, or a Pub/Sub message.
+// TakeUntracked reports whether any output that may reveal a write has bypassed the barrier since the last call: a
+// Pub/Sub message, a C module's late reply, or the reply to a write that only the AOF gets.
 func (b *Barrier) TakeUntracked() bool {
 	delivered := b.server.Front.PubSub.Delivered
 	had := b.hasUntracked || delivered != b.delivered
