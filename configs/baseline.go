@@ -22,19 +22,17 @@ type digest [sha256.Size]byte
 func digestOf(text string) digest { return sha256.Sum256([]byte(text)) }
 
 // MarkSaved records that a restart would give the running settings and users. A server calls it as it starts.
-func (c *Config) MarkSaved() { c.baseline.settings = c.settingsDigest() }
+func (c *Config) MarkSaved() { c.baseline.settings = c.settingsDigest(c.usersToSave()) }
 
-// HasUnsaved reports whether the settings or users, apart from the role, have changed since they were loaded or saved.
-func (c *Config) HasUnsaved() bool { return c.baseline.settings != c.settingsDigest() }
-
-func (c *Config) settingsDigest() digest {
+// settingsDigest covers the running settings, apart from the role, and users.
+func (c *Config) settingsDigest(users []string) digest {
 	var text strings.Builder
-	for line := range strings.Lines(c.rewritten("", true)) {
+	for line := range strings.Lines(c.render("", true, nil)) {
 		if !strings.HasPrefix(line, "replicaof ") {
 			text.WriteString(line)
 		}
 	}
-	return digestOf(text.String())
+	return digestOf(text.String() + strings.Join(users, "\n"))
 }
 
 // isEdited reports whether another program has changed or added a file, or made one unreadable.

@@ -34,9 +34,15 @@ func TestRewriteRoleSavesChangesUnlessAFileIsEdited(t *testing.T) {
 				t.Fatal(err)
 			}
 			var users []string
-			running.UserLines = func() []string { return users }
+			var listings int
+			var isUnsaved bool
+			running.UserLines = func() []string {
+				listings++
+				return users
+			}
 			running.MarkSaved()
 			for step := range strings.FieldsSeq(c.story + " failover") {
+				listings = 0
 				switch step {
 				case "set":
 					running.Hz = 7
@@ -56,11 +62,17 @@ func TestRewriteRoleSavesChangesUnlessAFileIsEdited(t *testing.T) {
 					err = running.Rewrite(mem, rewriteFile)
 				case "failover":
 					running.Replicaof.Host, running.Replicaof.Port = "next", running.Replicaof.Port+1
-					err = running.RewriteRole(mem, rewriteFile)
+					isUnsaved, err = running.RewriteRole(mem, rewriteFile)
 				}
 				if err != nil {
 					t.Fatal(step, err)
 				}
+				if listings > 1 {
+					t.Errorf("%s lists the users %d times", step, listings)
+				}
+			}
+			if want := running.Hz == 7 && c.lacks == "hz 7"; isUnsaved != want {
+				t.Errorf("isUnsaved is %t", isUnsaved)
 			}
 			data, err := vfs.ReadFile(mem, rewriteFile, 1<<20)
 			got := string(data)

@@ -19,16 +19,29 @@ const errFileSize = refusal("the configuration file would be too large to be rea
 // Rewrite updates the file at path to the current values, and keeps its comments and order. Existing lines of a
 // directive get its value, and surplus ones are removed; a non-default value without a line gets one at the end. A line
 // that cannot be understood becomes a comment. The file is replaced atomically and durably, and keeps its mode.
-func (c *Config) Rewrite(fsys vfs.FS, path string) error { return c.rewrite(fsys, path, false) }
+func (c *Config) Rewrite(fsys vfs.FS, path string) error {
+	return c.rewrite(fsys, path, false, c.usersToSave())
+}
 
 // RewriteAll is like Rewrite, but also adds lines for the directives that have their default value.
-func (c *Config) RewriteAll(fsys vfs.FS, path string) error { return c.rewrite(fsys, path, true) }
+func (c *Config) RewriteAll(fsys vfs.FS, path string) error {
+	return c.rewrite(fsys, path, true, c.usersToSave())
+}
 
-func (c *Config) rewrite(fsys vfs.FS, path string, all bool) error {
-	_, after, err := edit(fsys, path, func(old string) string { return c.rewritten(old, all) })
+// usersToSave returns the user and role lines that belong in the file. A rewrite calls it once, since listing thousands
+// of users takes most of its time, and clients wait meanwhile.
+func (c *Config) usersToSave() []string {
+	if c.UserLines == nil || c.Aclfile != "" { // With an ACL file, the configuration file must have no users.
+		return nil
+	}
+	return c.UserLines()
+}
+
+func (c *Config) rewrite(fsys vfs.FS, path string, all bool, users []string) error {
+	_, after, err := edit(fsys, path, func(old string) string { return c.render(old, all, users) })
 	if err == nil && c.Sentinel == nil {
 		c.baseline.reset(path, after)
-		c.MarkSaved()
+		c.baseline.settings = c.settingsDigest(users)
 	}
 	return err
 }
@@ -45,15 +58,18 @@ func (c *Config) RewriteUsers(fsys vfs.FS, path string, users []string) error {
 
 // RewriteRole is the Rewrite of a failover. It saves unsaved settings and users, as in Valkey, unless a file has been
 // edited. Otherwise it stores only whether the server is a replica, and of which primary. All other lines then stay,
-// also those that only a later release understands. A file that is missing is written in full.
-func (c *Config) RewriteRole(fsys vfs.FS, path string) error {
+// also those that only a later release understands. A file that is missing is written in full. isUnsaved reports
+// that changes were left out because of an edit.
+func (c *Config) RewriteRole(fsys vfs.FS, path string) (isUnsaved bool, err error) {
+	users := c.usersToSave()
+	isUnsaved = c.baseline.settings != c.settingsDigest(users)
 	info, err := fsys.Stat(path)
 	isEmpty := errors.Is(err, fs.ErrNotExist) || err == nil && info.Size() == 0
-	if isEmpty || c.HasUnsaved() && !c.baseline.isEdited(fsys) {
-		return c.Rewrite(fsys, path)
+	if isEmpty || isUnsaved && !c.baseline.isEdited(fsys) {
+		return false, c.rewrite(fsys, path, false, users)
 	}
 	d, _ := Lookup("replicaof")
-	return c.editPart(fsys, path, func(old string) string {
+	return isUnsaved, c.editPart(fsys, path, func(old string) string {
 		r := readLinesBy(old, anyLineName)
 		before := r.text()
 		c.rewriteDirective(r, d, false)
@@ -98,8 +114,8 @@ func edit(fsys vfs.FS, path string, change func(old string) string) (before, aft
 	return before, after, vfs.Replace(fsys, path, []byte(after), mode, exists)
 }
 
-// rewritten returns old, the text of a file, updated to the current values. If all is set, defaults get a line too.
-func (c *Config) rewritten(old string, all bool) string {
+// render returns old, the text of a file, updated to the current values. If all is set, defaults get a line too.
+func (c *Config) render(old string, all bool, users []string) string {
 	r := readLinesBy(old, c.lineName)
 	c.rewriteModules(r)
 	for _, d := range slices.Concat(Directives(), c.foreign) {
@@ -107,12 +123,8 @@ func (c *Config) rewritten(old string, all bool) string {
 			c.rewriteDirective(r, d, all)
 		}
 	}
-	switch {
-	case c.UserLines == nil:
-	case c.Aclfile != "": // With an ACL file, the configuration file must have no users.
-		r.putUsers(nil)
-	default:
-		r.putUsers(c.UserLines())
+	if c.UserLines != nil {
+		r.putUsers(users)
 	}
 	if c.Sentinel != nil {
 		c.Sentinel.rewriteSentinel(r)

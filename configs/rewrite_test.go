@@ -233,7 +233,7 @@ func TestRewriteRoleKeepsEveryEdit(t *testing.T) {
 		running.UserLines = func() []string { return []string{"user leaver on"} }
 		running.Replicaof.Host, running.Replicaof.Port = c.primary, 1
 		put(t, mem, rewriteFile, edits+c.roleLines)
-		if err := running.RewriteRole(mem, rewriteFile); err != nil {
+		if _, err := running.RewriteRole(mem, rewriteFile); err != nil {
 			t.Fatal(err)
 		}
 		if got, err := vfs.ReadFile(mem, rewriteFile, 1<<20); string(got) != edits+c.want {
@@ -245,10 +245,13 @@ func TestRewriteRoleKeepsEveryEdit(t *testing.T) {
 func TestRewriteRoleWritesAMissingFileInFull(t *testing.T) {
 	mem, c := rewriteReady(t)
 	const missing = "/etc/valkey/missing.conf"
-	if err := c.RewriteRole(mem, missing); err != nil {
+	if _, err := c.RewriteRole(mem, missing); err != nil {
 		t.Fatal(err)
 	}
 	if got, err := vfs.ReadFile(mem, missing, 1<<20); !strings.Contains(string(got), "port 7000\n") {
 		t.Errorf("the file holds %q (%v)", got, err)
 	}
 }
+
+// rewritten returns what a rewrite would make of a file with the text old.
+func (c *Config) rewritten(old string, all bool) string { return c.render(old, all, c.usersToSave()) }

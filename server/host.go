@@ -57,17 +57,22 @@ func (h host) RewriteConfig(all bool) error {
 	case all:
 		rewrite = h.s.config.RewriteAll
 	case h.s.engine.Front.OrderedBySentinel():
-		rewrite = h.s.config.RewriteRole
+		rewrite = h.rewriteRole
 	}
 	if err := rewrite(vfs.OS{}, h.s.config.File); err != nil {
 		h.s.log.Warn().Err(err).Msg("Cannot rewrite the configuration file")
 		return err
 	}
 	h.s.log.Info().Msg("Rewrote the configuration file")
-	if h.s.config.HasUnsaved() {
+	return nil
+}
+
+func (h host) rewriteRole(fsys vfs.FS, path string) error {
+	isUnsaved, err := h.s.config.RewriteRole(fsys, path)
+	if err == nil && isUnsaved {
 		h.s.log.Info().Msg("A configuration file has been edited, so only the role is saved")
 	}
-	return nil
+	return err
 }
 
 // debugging implements engine.Debug, the hooks of the DEBUG command.
