@@ -2,7 +2,9 @@ package debug_test
 
 import (
 	"regexp"
+	"strconv"
 	"testing"
+	"time"
 
 	"valkey/configs"
 	"valkey/server/commands/connection"
@@ -54,6 +56,23 @@ func TestObject(t *testing.T) {
 	lfu := regexp.MustCompile(` lfu_freq:5 lfu_access_time_minutes:\d+$`)
 	if got := s.Do("DEBUG", "OBJECT", "l"); !lfu.MatchString(got) {
 		t.Error(got)
+	}
+}
+
+// TestObjectKeepsItsAccessTime shifts the wall clock, so that its seconds begin apart from the monotonic clock's.
+func TestObjectKeepsItsAccessTime(t *testing.T) {
+	field := regexp.MustCompile(` lru:(\d+)`)
+	for shift := time.Duration(0); shift < time.Second; shift += 250 * time.Millisecond {
+		s := newServer(t)
+		s.StepClock(shift)
+		s.Do("SET", "k", "v")
+		want := strconv.FormatInt(s.Engine.Wall().Seconds()%(1<<24), 10)
+		for tick := range 25 {
+			if got := field.FindStringSubmatch(s.Do("DEBUG", "OBJECT", "k"))[1]; got != want {
+				t.Fatalf("with a shift of %v, lru is %s at tick %d, want %s", shift, got, tick, want)
+			}
+			s.Advance(100 * time.Millisecond)
+		}
 	}
 }
 

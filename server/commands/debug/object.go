@@ -25,14 +25,20 @@ func object(c *engine.Call) error {
 	if !fast {
 		b = fmt.Appendf(b, " serializedlength:%d", serializedLen(en))
 	}
-	now := c.Wall().Seconds()
 	if usesLFU(c) {
-		b = fmt.Appendf(b, " lfu_freq:%d lfu_access_time_minutes:%d", en.Freq(), now/60&math.MaxUint16)
+		b = fmt.Appendf(b, " lfu_freq:%d lfu_access_time_minutes:%d", en.Freq(), c.Wall().Seconds()/60&math.MaxUint16)
 	} else {
-		b = fmt.Appendf(b, " lru:%d lru_seconds_idle:%d", (now-int64(en.Idle()))&(1<<24-1), en.Idle())
+		b = fmt.Appendf(b, " lru:%d lru_seconds_idle:%d", lastAccess(c, en)&(1<<24-1), en.Idle())
 	}
 	c.Reply.Simple(string(b) + shape(en, fast))
 	return nil
+}
+
+// lastAccess returns the Unix time of an entry's last use under LRU. Idle counts the monotonic clock's seconds, which
+// begin apart from the wall clock's, so the result is steady only if measured from the start of one of them.
+func lastAccess(c *engine.Call, en store.Entry) int64 {
+	startOfSecond := c.Now() / 1000 * 1000
+	return c.Front.Clocks().WallOf(startOfSecond).Seconds() - int64(en.Idle())
 }
 
 func usesLFU(c *engine.Call) bool {
