@@ -24,7 +24,7 @@ func digestOf(text string) digest { return sha256.Sum256([]byte(text)) }
 // MarkSaved records that a restart would give the running settings and users. A server calls it as it starts.
 func (c *Config) MarkSaved() { c.baseline.settings = c.settingsDigest(c.usersToSave()) }
 
-// settingsDigest covers the running settings, apart from the role, and users.
+// settingsDigest covers the given user lines, and every running setting except replicaof.
 func (c *Config) settingsDigest(users []string) digest {
 	var text strings.Builder
 	for line := range strings.Lines(c.render("", true, nil)) {
