@@ -4,6 +4,7 @@ package ha_test
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -137,7 +138,12 @@ func TestShardsExchangeAddresses(t *testing.T) {
 	testenv.Eventually(t, testenv.Patience, "the refusal of the other shard's data", func() bool {
 		return strings.Contains(op.read(first.Log(stray)), "its primary belongs to the shard")
 	})
-	wantReply(t, stray, "["+lowKey+"]", "KEYS", "*")
+	// The stray may have been a primary moments ago, and then serves only clients that ask for a replica.
+	reader := testenv.Connect(t, stray.Addr)
+	reader.Do("READONLY")
+	if keys, want := reader.Do("KEYS", "*"), "["+lowKey+"]"; fmt.Sprint(keys) != want {
+		testenv.Mismatch(t, "the keys of "+stray.Name, keys, want)
+	}
 }
 
 func TestShardIsForgottenAndThenDies(t *testing.T) {
