@@ -224,7 +224,7 @@ func (f *Fleet) leading() (*Node, map[string]string, error) {
 }
 
 // Whole returns an error unless the cluster is healthy: every shard is healthy, no slot is moving, each slot has one
-// owner, and every server directs clients to that owner's primary.
+// owner, that owner's primary serves, and every server directs clients to it.
 func (c *StrictCluster) Whole() error {
 	var primaries []*Node
 	for _, f := range c.Shards {
@@ -237,6 +237,11 @@ func (c *StrictCluster) Whole() error {
 	owners, err := Owners(primaries)
 	if err != nil {
 		return err
+	}
+	for _, n := range primaries {
+		if err := servesSlots(n, owners); err != nil {
+			return err
+		}
 	}
 	for _, n := range c.Servers() {
 		if err := Directs(n, owners); err != nil {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"slices"
+	"strconv"
 
 	"valkey/internal/slot"
 	"valkey/testenv"
@@ -109,6 +110,22 @@ func Owners(primaries []*Node) ([]*Node, error) {
 		return nil, fmt.Errorf("no shard owns slot %d", number)
 	}
 	return owners, nil
+}
+
+// servesSlots returns an error if primary refuses a read in one of the slots that owners gives it. A shard that has
+// restarted looks healthy while it compares its map with the other shards', but does not serve yet.
+func servesSlots(primary *Node, owners []*Node) error {
+	if !slices.Contains(owners, primary) {
+		return nil
+	}
+	key := 0
+	for owners[slot.Of([]byte(strconv.Itoa(key)))] != primary {
+		key++
+	}
+	if _, err := Ask(primary, askMax, "EXISTS", key); err != nil {
+		return fmt.Errorf("%s does not serve its slots: %w", primary.Name, err)
+	}
+	return nil
 }
 
 // Directs returns an error unless the CLUSTER SLOTS of server n directs every slot to its primary in owners.
