@@ -37,7 +37,8 @@ func TestTasksLookBeforeSlotsMove(t *testing.T) {
 	op.fails("differ in timeout", add...)
 	op.succeeds(append(add, "--yes")...)
 	op.fails("ACL SETUSER repl +@search +@write +select ~*", "rebalance", "--yes")
-	onAll("ACL", "SETUSER", "repl", "+@write", "+select", "~*")
+	// The index has to stay missing, and @write would let the shards create it in the background.
+	onAll("ACL", "SETUSER", "repl", "+@write", "-ft._shard", "+select", "~*")
 
 	op.ask(one, "EVALSHA", sha, 1, "a")
 	op.ask(one, "FUNCTION", "LOAD", library)
