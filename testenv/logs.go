@@ -62,7 +62,7 @@ func (p *Process) Watch(t testing.TB) {
 	t.Helper()
 	logs := logsOf(t)
 	t.Cleanup(func() {
-		p.Kill()
+		p.killWithChildren()
 		if p.cmd == nil {
 			return
 		}

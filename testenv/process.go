@@ -116,6 +116,15 @@ func (p *Process) Kill() {
 	}
 }
 
+// killWithChildren is like Kill, and also kills the group of a process that still runs. A child that Valkey has forked
+// for a save would otherwise write to the test's folder while that is being removed.
+func (p *Process) killWithChildren() {
+	if p.Running() {
+		_ = syscall.Kill(-p.PID(), syscall.SIGKILL) // The group may have ended meanwhile.
+	}
+	p.Kill()
+}
+
 // Stop sends SIGTERM and returns the exit code.
 func (p *Process) Stop(t testing.TB) int {
 	t.Helper()
