@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"valkey/testenv"
-	"valkey/testenv/chaos/history"
+	"valkey/testenv/history"
 )
 
 // requestsFor returns the name of the object that a acts on, and the pipeline that performs it. The pipeline's last

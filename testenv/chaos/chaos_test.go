@@ -16,7 +16,7 @@ import (
 
 	"valkey/internal/slot"
 	"valkey/testenv"
-	"valkey/testenv/chaos/history"
+	"valkey/testenv/history"
 )
 
 func TestOnlyAPromiseMakesARefusal(t *testing.T) {

@@ -13,8 +13,8 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"valkey/testenv"
-	"valkey/testenv/chaos/lab"
 	"valkey/testenv/ha"
+	"valkey/testenv/lab"
 )
 
 const (

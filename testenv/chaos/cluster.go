@@ -11,8 +11,8 @@ import (
 
 	"valkey/internal/slot"
 	"valkey/testenv"
-	"valkey/testenv/chaos/lab"
 	"valkey/testenv/ha"
+	"valkey/testenv/lab"
 )
 
 const (

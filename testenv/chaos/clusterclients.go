@@ -15,7 +15,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/valkey-io/valkey-go"
 
-	"valkey/testenv/chaos/lab"
+	"valkey/testenv/lab"
 )
 
 // clients returns two clients of each library, which use the library's built-in redirections and retries.

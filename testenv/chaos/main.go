@@ -19,7 +19,7 @@ import (
 	"syscall"
 	"time"
 
-	"valkey/testenv/chaos/lab"
+	"valkey/testenv/lab"
 )
 
 // The modes of a fleet.

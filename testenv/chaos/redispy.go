@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"valkey/testenv/chaos/lab"
+	"valkey/testenv/lab"
 )
 
 var errNoRedisPy = errors.New("no Python has redis-py (apt-get install python3-redis)")

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"valkey/testenv"
-	"valkey/testenv/chaos/history"
+	"valkey/testenv/history"
 )
 
 // kind is a type of object that clients operate on, such as a counter, with the operations (verbs) that they draw from.

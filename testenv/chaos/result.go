@@ -12,7 +12,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"valkey/testenv/chaos/history"
+	"valkey/testenv/history"
 )
 
 const (

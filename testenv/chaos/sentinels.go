@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"valkey/testenv"
-	"valkey/testenv/chaos/lab"
 	"valkey/testenv/ha"
+	"valkey/testenv/lab"
 )
 
 const (

@@ -13,7 +13,7 @@ import (
 
 	"valkey/internal/slot"
 	"valkey/testenv"
-	"valkey/testenv/chaos/lab"
+	"valkey/testenv/lab"
 )
 
 // redirectionsMax is how many times a plain client follows MOVED for one request.

@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"valkey/testenv"
-	"valkey/testenv/chaos/lab"
+	"valkey/testenv/lab"
 )
 
 const (

@@ -13,9 +13,9 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"valkey/testenv/chaos/history"
-	"valkey/testenv/chaos/lab"
 	"valkey/testenv/ha"
+	"valkey/testenv/history"
+	"valkey/testenv/lab"
 )
 
 // The "unchanged" clients are client libraries with their default settings, which know only the fleet's name and its

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"valkey/testenv"
-	"valkey/testenv/chaos/history"
-	"valkey/testenv/chaos/lab"
+	"valkey/testenv/history"
+	"valkey/testenv/lab"
 )
 
 const (

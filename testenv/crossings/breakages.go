@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"valkey/testenv"
-	"valkey/testenv/chaos/lab"
+	"valkey/testenv/lab"
 )
 
 // breakage is one thing that can go wrong while the primary lives. Whether it prevents a failover depends on which

@@ -7,8 +7,8 @@ import (
 	"syscall"
 	"time"
 
-	"valkey/testenv/chaos/lab"
 	"valkey/testenv/ha"
+	"valkey/testenv/lab"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"valkey/testenv/chaos/history"
+	"valkey/testenv/history"
 )
 
 // check names a kind of failure. README.md says what each means.

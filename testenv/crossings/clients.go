@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"valkey/testenv"
-	"valkey/testenv/chaos/history"
+	"valkey/testenv/history"
 )
 
 const (

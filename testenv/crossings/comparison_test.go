@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"valkey/testenv/chaos/history"
+	"valkey/testenv/history"
 )
 
 func against(own, theirs costs) heat { return heat{ours: {costs: &own}, stock: {costs: &theirs}} }

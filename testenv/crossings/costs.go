@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"valkey/testenv/chaos/history"
+	"valkey/testenv/history"
 )
 
 // costs is the harm that a trial has done, whether or not a promise forbids it.

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"valkey/testenv"
-	"valkey/testenv/chaos/lab"
 	"valkey/testenv/ha"
+	"valkey/testenv/lab"
 )
 
 // stopMax is how long a process may take to end before it is killed, as by a service manager.

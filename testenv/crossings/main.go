@@ -28,7 +28,7 @@ import (
 	"syscall"
 	"time"
 
-	"valkey/testenv/chaos/lab"
+	"valkey/testenv/lab"
 )
 
 // trialsAtOnce is the default of -parallel.

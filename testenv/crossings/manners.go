@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"valkey/testenv"
-	"valkey/testenv/chaos/history"
+	"valkey/testenv/history"
 )
 
 const (

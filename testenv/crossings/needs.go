@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 
 	"valkey/testenv"
-	"valkey/testenv/chaos/lab"
+	"valkey/testenv/lab"
 )
 
 const (

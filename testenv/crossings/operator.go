@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"valkey/testenv/chaos/history"
 	"valkey/testenv/ha"
+	"valkey/testenv/history"
 )
 
 const (

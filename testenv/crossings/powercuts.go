@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"valkey/testenv"
-	"valkey/testenv/chaos/history"
-	"valkey/testenv/chaos/lab"
+	"valkey/testenv/history"
+	"valkey/testenv/lab"
 )
 
 // A strict primary sends a write while it fsyncs it. This file has the events that cut the power in between, when a

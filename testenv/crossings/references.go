@@ -12,8 +12,8 @@ import (
 	"syscall"
 
 	"valkey/testenv"
-	"valkey/testenv/chaos/lab"
 	"valkey/testenv/ha"
+	"valkey/testenv/lab"
 )
 
 // These name the programs of a comparison, in its output and its folders.

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"valkey/testenv/chaos/history"
+	"valkey/testenv/history"
 )
 
 func TestAbandonedWritesAreNoticed(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 	"syscall"
 
 	"valkey/internal/slot"
-	"valkey/testenv/chaos/lab"
 	"valkey/testenv/ha"
+	"valkey/testenv/lab"
 )
 
 const (

@@ -15,7 +15,7 @@ import (
 	"syscall"
 	"time"
 
-	"valkey/testenv/chaos/history"
+	"valkey/testenv/history"
 )
 
 // A trial reads a disk's files to find out which of the clients' numbered ("tracked") writes it holds. No server of the

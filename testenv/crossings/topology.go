@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"valkey/internal/slot"
-	"valkey/testenv/chaos/lab"
 	"valkey/testenv/ha"
+	"valkey/testenv/lab"
 )
 
 const (

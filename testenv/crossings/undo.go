@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"valkey/testenv/chaos/history"
+	"valkey/testenv/history"
 )
 
 // This file has the mistakes in which the operator restores the wrong data, and then tries again.

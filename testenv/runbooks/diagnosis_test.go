@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"valkey/testenv/chaos/lab"
+	"valkey/testenv/lab"
 )
 
 func checkFleet(s *site) {

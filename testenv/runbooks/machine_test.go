@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"valkey/testenv"
-	"valkey/testenv/chaos/lab"
+	"valkey/testenv/lab"
 )
 
 const dataFolder = "/var/lib/valkey"

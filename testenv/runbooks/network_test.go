@@ -21,7 +21,7 @@ import (
 	"testing"
 
 	"valkey/testenv"
-	"valkey/testenv/chaos/lab"
+	"valkey/testenv/lab"
 )
 
 // hostNames has the addresses of the machines that the pages call by name.
