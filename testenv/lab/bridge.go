@@ -12,7 +12,7 @@ import (
 )
 
 // Bridge is a private network whose hosts are bare network namespaces, which cost far less to make than containers.
-// They have no Program: the caller starts processes with [Host.Run], and ends them. The namespaces have no names and no
+// They have no Program: the caller runs each process as a [Service], and ends it. The namespaces have no names and no
 // link to this machine's network, so they vanish with their last process.
 type Bridge struct {
 	dir       string
@@ -67,12 +67,12 @@ func (b *Bridge) AddHostAt(name string, ip netip.Addr) (*Host, error) {
 }
 
 // Heal lets every packet pass again.
-func (b *Bridge) Heal() error { return heal(b.hosts) }
+func (b *Bridge) Heal() error { return Heal(b.hosts...) }
 
 // Close releases the namespaces. The hosts' folders stay.
 func (b *Bridge) Close() error {
 	for _, h := range b.hosts {
-		h.namespace.Swap(nil).Close()
+		h.Detach()
 	}
 	return b.namespace.Close()
 }

@@ -74,12 +74,15 @@ func (l *Lab) AddHost(name string, p Program) (*Host, error) {
 	return h, os.MkdirAll(h.Dir, 0o755)
 }
 
-// Each calls do for all hosts concurrently, and waits for all calls to return.
-func Each(hosts []*Host, do func(*Host) error) error {
-	errs := make([]error, len(hosts))
+// Path returns where this machine finds a file of the host's folder.
+func (h *Host) Path(file string) string { return filepath.Join(h.Dir, file) }
+
+// Each calls do for all hosts or services concurrently, and waits for all calls to return.
+func Each[T any](items []T, do func(T) error) error {
+	errs := make([]error, len(items))
 	var all sync.WaitGroup
-	for i, h := range hosts {
-		all.Go(func() { errs[i] = do(h) })
+	for i, item := range items {
+		all.Go(func() { errs[i] = do(item) })
 	}
 	all.Wait()
 	return errors.Join(errs...)
@@ -156,9 +159,7 @@ func (h *Host) Kill() error {
 		return nil
 	}
 	h.Strike()
-	if namespace := h.namespace.Swap(nil); namespace != nil {
-		namespace.Close()
-	}
+	h.Detach()
 	err := h.lab.docker.RemoveContainer(docker.RemoveContainerOptions{ID: h.container, Force: true, RemoveVolumes: true})
 	if err == nil {
 		h.container = ""

@@ -1,9 +1,3 @@
-// Package lab runs programs in containers on a private network, and cuts the links between them. It knows nothing of
-// what the programs are to each other.
-//
-// Nothing is pulled: the image is built from scratch. Packet filters are set only inside the network namespaces of the
-// lab's own containers, and connections start there too, so that a client suffers the partitions of its host.
-// A [Bridge] has the same network without containers.
 package lab
 
 import (

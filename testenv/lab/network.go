@@ -19,6 +19,20 @@ var errDown = errors.New("the host is down")
 
 const ownNamespace = "/proc/thread-self/ns/net"
 
+// Attach returns a host for a container that something else has started, so that network faults can strike it. pid is
+// one of its processes. The caller must Detach it.
+func Attach(name string, ip netip.Addr, pid int) (*Host, error) {
+	h := &Host{Name: name, IP: ip}
+	return h, h.failed("attach to", h.attach(pid))
+}
+
+// Detach releases the host's network namespace.
+func (h *Host) Detach() {
+	if namespace := h.namespace.Swap(nil); namespace != nil {
+		namespace.Close()
+	}
+}
+
 // attach opens the network namespace of a container's process. Docker's process ids may belong to another PID
 // namespace, so the network namespace is accepted only if it is not this machine's and has the host's address.
 func (h *Host) attach(pid int) error {
@@ -88,6 +102,19 @@ func enter(namespace *os.File) error {
 // Run starts a program of this machine in the host's network.
 func (h *Host) Run(cmd *exec.Cmd) error { return within(h.namespace.Load(), cmd.Start) }
 
+// Output is like Run, but waits for the program and returns all that it has printed.
+func (h *Host) Output(cmd *exec.Cmd) (string, error) {
+	var out []byte
+	err := within(h.namespace.Load(), func() (err error) {
+		out, err = cmd.CombinedOutput()
+		return err
+	})
+	if err != nil {
+		err = fmt.Errorf("%s on %s: %w: %s", cmd.Args[0], h.Name, err, out)
+	}
+	return string(out), err
+}
+
 // Dial connects from the host to a numeric address. Any goroutine may call it.
 func (h *Host) Dial(ctx context.Context, addr string) (conn *net.TCPConn, err error) {
 	to, err := netip.ParseAddrPort(addr) // a name would be dialed by other threads, outside the namespace
@@ -99,74 +126,4 @@ func (h *Host) Dial(ctx context.Context, addr string) (conn *net.TCPConn, err er
 		return err
 	})
 	return conn, err
-}
-
-// Drop silently discards every packet from the hosts in from to the hosts in to, until Heal.
-func Drop(from, to []*Host) error { return drop(from, to, "") }
-
-// DropCalls is like Drop, but only for packets to port. Connections in the other direction still work.
-func DropCalls(from, to []*Host, port int) error {
-	return drop(from, to, fmt.Sprintf("tcp dport %d", port))
-}
-
-// DropNewCalls is like DropCalls, but only for new connections, like a firewall that lets established ones through.
-func DropNewCalls(from, to []*Host, port int) error {
-	return drop(from, to, fmt.Sprintf("tcp dport %d tcp flags & (syn|ack) == syn", port))
-}
-
-// DropCallsOfGroup is like DropCalls, but only for processes with the group id gid. It filters at the senders, since
-// only they know who owns a socket. TCP takes that for packet loss.
-func DropCallsOfGroup(from, to []*Host, port, gid int) error {
-	return Each(from, func(h *Host) error {
-		for _, receiver := range to {
-			rule := fmt.Sprintf("meta skgid %d ip daddr %v tcp dport %d drop;", gid, receiver.IP, port)
-			h.outgoingDrops = append(h.outgoingDrops, rule)
-		}
-		return h.filter()
-	})
-}
-
-// Partition drops the packets between the hosts in a and the hosts in b, in both directions.
-func Partition(a, b []*Host) error { return errors.Join(Drop(a, b), Drop(b, a)) }
-
-// drop filters at the receivers, since a sender's own filter would give it an error.
-func drop(from, to []*Host, match string) error {
-	return Each(to, func(h *Host) error {
-		for _, sender := range from {
-			h.drops = append(h.drops, fmt.Sprintf("ip saddr %v %s drop;", sender.IP, match))
-		}
-		return h.filter()
-	})
-}
-
-// Heal lets every packet pass again.
-func (l *Lab) Heal() error { return heal(l.hosts) }
-
-func heal(hosts []*Host) error {
-	return Each(hosts, func(h *Host) error {
-		if !h.isFiltered() {
-			return nil
-		}
-		h.drops, h.outgoingDrops = nil, nil
-		return h.filter()
-	})
-}
-
-func (h *Host) isFiltered() bool { return len(h.drops)+len(h.outgoingDrops) > 0 }
-
-// filter replaces the rules of a running host in one transaction.
-func (h *Host) filter() error {
-	if h.namespace.Load() == nil {
-		return nil
-	}
-	nft := exec.Command("nft", "-f", "-")
-	nft.Stdin = strings.NewReader("table ip chaos\ndelete table ip chaos\n" +
-		"table ip chaos { chain input { type filter hook input priority 0; " + strings.Join(h.drops, " ") + " };\n" +
-		"chain output { type filter hook output priority 0; " + strings.Join(h.outgoingDrops, " ") + " }; }\n")
-	return h.failed("filter the packets of", within(h.namespace.Load(), func() error {
-		if out, err := nft.CombinedOutput(); err != nil {
-			return fmt.Errorf("%w: %s", err, out)
-		}
-		return nil
-	}))
 }
