@@ -45,7 +45,7 @@ func Build(dir string) error { return BuildProgram(dir, "...") }
 
 // BuildProgram is like Build, but compiles only ./cmd/<name>.
 func BuildProgram(dir, name string) error {
-	root, err := moduleRoot()
+	root, err := ModuleRoot()
 	if err != nil {
 		return err
 	}
@@ -63,8 +63,8 @@ func BuildProgram(dir, name string) error {
 	return nil
 }
 
-// moduleRoot walks up to the folder of go.mod.
-func moduleRoot() (string, error) {
+// ModuleRoot walks up to the folder of go.mod.
+func ModuleRoot() (string, error) {
 	dir, err := os.Getwd()
 	if err != nil {
 		return "", fmt.Errorf("testenv: %w", err)
