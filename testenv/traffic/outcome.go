@@ -1,0 +1,48 @@
+package traffic
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"valkey/testenv"
+)
+
+// Outcome is what a client has noticed in some period.
+type Outcome struct {
+	// Client names the client, or in a [Sum] the one with the longest pause.
+	Client               string
+	Calls, Lost, Doubled int
+	// Pause is the longest time from the start of a call until it, or a later call, had its full effect.
+	Pause time.Duration
+	// Errors has what the library returned, in order.
+	Errors []string
+}
+
+// Flawless reports whether there was nothing to notice but a pause.
+func (o Outcome) Flawless() bool { return o.Lost == 0 && o.Doubled == 0 && len(o.Errors) == 0 }
+
+// Check fails the test unless the outcome is flawless. A loss or a double gets the mark that forbids a repeat.
+func (o Outcome) Check(t testing.TB, after string) {
+	t.Helper()
+	if o.Lost > 0 || o.Doubled > 0 {
+		testenv.Lost(t, "after %s, %s has %d lost and %d doubled", after, o.Client, o.Lost, o.Doubled)
+	}
+	if len(o.Errors) > 0 {
+		t.Errorf("after %s, %s has %d errors, the first: %s", after, o.Client, len(o.Errors), o.Errors[0])
+	}
+}
+
+// Sum returns the outcome of several clients or periods together.
+func Sum(outcomes ...Outcome) (sum Outcome) {
+	for _, o := range outcomes {
+		sum.Calls += o.Calls
+		sum.Lost += o.Lost
+		sum.Doubled += o.Doubled
+		sum.Errors = slices.Concat(sum.Errors, o.Errors)
+		if o.Pause >= sum.Pause {
+			sum.Client, sum.Pause = o.Client, o.Pause
+		}
+	}
+	return sum
+}
