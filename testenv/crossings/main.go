@@ -29,6 +29,7 @@ import (
 	"time"
 
 	"valkey/testenv/lab"
+	"valkey/testenv/part"
 )
 
 // trialsAtOnce is the default of -parallel.
@@ -43,6 +44,7 @@ type options struct {
 	only     string
 	trials   string
 	seed     uint64
+	share    part.Part
 	parallel int
 	// breakages, if not 0, replaces the plan by that many trials of the event "breakage" (see foretold.go). round, if not
 	// 0, runs only the trial with that number.
@@ -67,6 +69,7 @@ func main() {
 	flag.StringVar(&o.only, "only", "", "only trials with all of these values, with commas between them")
 	flag.StringVar(&o.trials, "trials", "", "file with the trials to run in place of a plan, one on each line")
 	flag.Uint64Var(&o.seed, "seed", 1, "chooses the combinations and their victims")
+	flag.Var(&o.share, "part", part.Usage)
 	flag.IntVar(&o.parallel, "parallel", 0, "trials that run at once; 0 is 5, or 2 with -compare")
 	flag.IntVar(&o.breakages, "breakages", 0, "run so many trials of the event breakage in place of a plan")
 	flag.IntVar(&o.round, "round", 0, "with -breakages: run only the trial with this number")
@@ -103,6 +106,7 @@ func run(ctx context.Context, o options) error {
 	if err != nil {
 		return err
 	}
+	planned = part.Take(o.share, os.Stderr, "planned trials", planned)
 	known, err := readExcuses(knownText, intendedText)
 	if err != nil {
 		return err
