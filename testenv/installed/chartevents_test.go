@@ -201,6 +201,7 @@ func TestChartUpgradesFormerReleases(t *testing.T) {
 	t.Run("0.4.0", func(t *testing.T) { upgradeChart(t, formerCommit, formerImage) })
 	t.Run("0.5.0", func(t *testing.T) { upgradeChart(t, "a2466206", "valkey-test-0.5.0") })
 	t.Run("0.6.0", func(t *testing.T) { upgradeChart(t, "bc332864", "valkey-test-0.6.0") })
+	t.Run("0.7.0", func(t *testing.T) { upgradeChart(t, "9554e3dd", "valkey-test-0.7.0") })
 }
 
 func upgradeChart(t *testing.T, commit, image string) {
