@@ -87,7 +87,7 @@ func demo(ctx context.Context, o options) error {
 		return err
 	}
 	finish()
-	if err := w.report(ctx); err != nil {
+	if err := w.report(ctx, f); err != nil {
 		return err
 	}
 	fmt.Printf("\n%s comes back, and will follow the new primary\n", primary.Name)
@@ -160,7 +160,7 @@ func (w *demoWriter) run(ctx context.Context, stop <-chan struct{}) {
 }
 
 // report prints how many writes were acknowledged, and how many of those the new primary lacks.
-func (w *demoWriter) report(ctx context.Context) error {
+func (w *demoWriter) report(ctx context.Context, f *ha.Fleet) error {
 	text, err := w.client.Get(ctx, demoKey).Result()
 	if err != nil {
 		return fmt.Errorf("read what was written: %w", err)
@@ -177,7 +177,15 @@ func (w *demoWriter) report(ctx context.Context) error {
 	}
 	fmt.Printf("\nwrites acknowledged %d, refused or unanswered %d, acknowledged and lost %d\n",
 		len(w.acked), w.fails, lost)
-	return nil
+	return lossInStrictMode(f, lost)
+}
+
+// lossInStrictMode returns an error with the mark of lost data if a fleet has lost writes that it promised to keep.
+func lossInStrictMode(f *ha.Fleet, lost int) error {
+	if lost == 0 || !f.Options.Strict {
+		return nil
+	}
+	return fmt.Errorf("%s: strict mode has lost %d acknowledged writes (logs in %s)", testenv.LostData, lost, f.Dir)
 }
 
 // narrator prints the first occurrence of each sentinel event in story, with the time since the failure.

@@ -30,7 +30,7 @@ func awaitService(ctx context.Context, f *ha.Fleet, flows []routedFlow) (primary
 		return nil, err
 	}
 	if primary, err = f.AwaitHealthy(ctx); err != nil {
-		return nil, err
+		return nil, errors.Join(err, lossAtFront(flows))
 	}
 	return primary, awaitFlows(ctx, flows)
 }
@@ -39,7 +39,7 @@ func awaitService(ctx context.Context, f *ha.Fleet, flows []routedFlow) (primary
 func awaitFlows(ctx context.Context, flows []routedFlow) error {
 	for _, flow := range flows {
 		if err := flow.Await(ctx); err != nil {
-			return fmt.Errorf("by the %s: %w", flow.route, err)
+			return errors.Join(fmt.Errorf("by the %s: %w", flow.route, err), lossAtFront(flows))
 		}
 	}
 	return nil
@@ -72,5 +72,20 @@ func reportFlows(flows []routedFlow, events string) (err error) {
 				events, g.name, o.Errors[:min(len(o.Errors), 3)]))
 		}
 	}
-	return err
+	return errors.Join(err, lossAtFront(flows))
+}
+
+// lossAtFront returns an error with the mark of lost data if the front port has lost or doubled anything. Without the
+// mark, a test of the demo would be repeated as flaky.
+func lossAtFront(flows []routedFlow) error {
+	var sum ha.Outcome
+	for _, flow := range flows {
+		if flow.route == ha.ByFront {
+			sum = sum.Plus(flow.Outcome())
+		}
+	}
+	if sum.Lost == 0 && sum.Doubled == 0 {
+		return nil
+	}
+	return fmt.Errorf("%s: %d lost and %d doubled through the front port", testenv.LostData, sum.Lost, sum.Doubled)
 }

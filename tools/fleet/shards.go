@@ -174,5 +174,5 @@ func shardsDemo(ctx context.Context, o options) error {
 	}
 	showShards(c)
 	fmt.Printf("\nwrites acknowledged %d, acknowledged and lost %d\n", len(w.Acked), lost)
-	return nil
+	return lossInStrictMode(f, lost)
 }
