@@ -11,6 +11,7 @@ import (
 
 	"valkey/testenv"
 	"valkey/testenv/ha"
+	"valkey/testenv/traffic"
 )
 
 // rounds name the failures: an operator's SENTINEL FAILOVER, SIGKILL of the primary, and SIGKILL of both the primary
@@ -31,7 +32,7 @@ func TestClients(t *testing.T) {
 
 func failUnder(t *testing.T, f *ha.Fleet, clients []library, round string) {
 	old := f.Settle(t)
-	writers := map[string]*ha.Writer{}
+	writers := map[string]*traffic.Writer{}
 	stop := sync.OnceFunc(func() {
 		for _, w := range writers {
 			w.Stop()
@@ -40,14 +41,14 @@ func failUnder(t *testing.T, f *ha.Fleet, clients []library, round string) {
 	defer stop()
 	for _, c := range clients {
 		if !c.lonely || round != "leader too" {
-			writers[c.name] = ha.WriteWith(c.name+":"+strings.Fields(round)[0], c.append)
+			writers[c.name] = traffic.StartWriter(c.name+":"+strings.Fields(round)[0], traffic.TestPace, c.append)
 		}
 	}
 	allWrite := func() {
 		t.Helper()
 		now := time.Now()
 		for name, w := range writers {
-			testenv.Eventually(t, time.Minute, name+" writes", func() bool { return w.Last().After(now) })
+			testenv.Eventually(t, time.Minute, name+" writes", func() bool { return w.Last().At.After(now) })
 		}
 	}
 	allWrite()
@@ -103,13 +104,13 @@ func fail(t *testing.T, f *ha.Fleet, old *ha.Node, round string) (at time.Time, 
 
 // judge checks a library's acknowledged writes after a failure. An operator's failover must lose none; for a crash,
 // losses are only logged.
-func judge(t *testing.T, f *ha.Fleet, primary *ha.Node, c library, w *ha.Writer, at time.Time, round string) {
+func judge(t *testing.T, f *ha.Fleet, primary *ha.Node, c library, w *traffic.Writer, at time.Time, round string) {
 	t.Helper()
-	lost, err := w.Lost(primary)
+	lost, err := w.Lost(primary.Get)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Logf("%-16s %6d writes, %d lost, longest gap %v", c.name, len(w.Acked), lost, w.Gap(at))
+	t.Logf("%-16s %6d writes, %d lost, longest gap %v", c.name, len(w.Acked()), lost, w.Gap(at))
 	if lost > 0 && round == "operator" {
 		testenv.Lost(t, "%d writes of %s were acknowledged and lost", lost, c.name)
 	}

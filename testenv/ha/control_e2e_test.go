@@ -15,6 +15,7 @@ import (
 
 	"valkey/testenv"
 	"valkey/testenv/ha"
+	"valkey/testenv/traffic"
 )
 
 // startFront runs a front port with a password for the sentinels, and returns it as a node without credentials.
@@ -59,14 +60,14 @@ func holds(t *testing.T, n *ha.Node, text string, command ...any) {
 }
 
 // keeps checks that a server has every write that was acknowledged to w, which must be stopped.
-func keeps(t *testing.T, n *ha.Node, w *ha.Writer, event string) {
+func keeps(t *testing.T, n *ha.Node, w *traffic.Writer, event string) {
 	t.Helper()
-	lost, err := w.Lost(n)
+	lost, err := w.Lost(n.Get)
 	if err != nil {
 		t.Fatalf("after %s: %v", event, err)
 	}
 	if lost > 0 {
-		testenv.Lost(t, "after %s, %s lacks %d of %d acknowledged writes", event, n.Name, lost, len(w.Acked))
+		testenv.Lost(t, "after %s, %s lacks %d of %d acknowledged writes", event, n.Name, lost, len(w.Acked()))
 	}
 }
 

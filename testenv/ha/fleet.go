@@ -6,9 +6,9 @@
 // tests, processes outlive the program that started them, and a later program finds them through that file.
 //
 // config.go generates the configurations, fleet.go runs the processes, and health.go checks what they report.
-// testing.go ties a fleet to a test. writer.go is a client that follows the sentinels. application.go is an application
-// on a real client library, and flow.go counts the losses, duplicates and errors that it sees. cluster.go and
-// reshard.go form and reshard a cluster. shards.go and slotmaps.go make a strict cluster of several fleets.
+// testing.go ties a fleet to a test. writer.go is a client that follows the sentinels. route.go connects go-redis,
+// for the clients of package traffic. cluster.go and reshard.go form and reshard a cluster. shards.go and slotmaps.go
+// make a strict cluster of several fleets.
 package ha
 
 import (

@@ -35,7 +35,7 @@ func TestFailover(t *testing.T) {
 				t.Fatal(err)
 			}
 			began := time.Now()
-			testenv.Eventually(t, time.Minute, "writes are taken", func() bool { return w.Last().After(began) })
+			testenv.Eventually(t, time.Minute, "writes are taken", func() bool { return w.Last().At.After(began) })
 			at := time.Now()
 			f.Crash(t, old)
 			testenv.Eventually(t, time.Minute, "every sentinel names another primary", func() bool {
@@ -48,7 +48,7 @@ func TestFailover(t *testing.T) {
 			})
 			switched := time.Now()
 			testenv.Eventually(t, time.Minute, "the new primary takes writes", func() bool {
-				return w.Last().After(switched)
+				return w.Last().At.After(switched)
 			})
 			w.Stop()
 			if err := f.Start(old); err != nil {

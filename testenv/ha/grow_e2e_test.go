@@ -19,6 +19,7 @@ import (
 	"valkey/internal/slot"
 	"valkey/testenv"
 	"valkey/testenv/ha"
+	"valkey/testenv/traffic"
 )
 
 // TestFleetGrowsToThreeShardsAndBack follows an operator from a strict fleet under load to a cluster, and back to one
@@ -140,13 +141,11 @@ func onSeparateMachines(_ *ha.Fleet, n *ha.Node, conf string) string {
 // nor a client of the front port may notice.
 func (op *operator) convertUnderLoad() {
 	t := op.t
-	var flows []*ha.Flow
+	application := traffic.NewApplication(t.Context(), traffic.TestPace)
+	defer application.Stop()
 	for _, route := range []ha.Route{ha.BySentinels, ha.ByFront} {
-		application, err := op.StartApplication(t.Context(), route)
-		op.check(err)
-		defer application.Stop()
-		// Check only the queue, because a Pub/Sub channel loses messages in any failover.
-		flows = append(flows, application.Flows[0])
+		client := op.ClientWithoutRetries(route)
+		application.Queue("the queue by the "+string(route), client, client, 1, popMax)
 	}
 	op.fails("cluster-enabled yes is missing", "shard", "adopt", ha.Name, "--dry-run")
 	op.rollServers(func(n *ha.Node) {
@@ -157,15 +156,7 @@ func (op *operator) convertUnderLoad() {
 		op.check(op.Start(n))
 	})
 	op.succeeds("shard", "adopt", ha.Name)
-	for _, flow := range flows {
-		op.check(flow.Await(t.Context()))
-		switch outcome := flow.Outcome(); {
-		case outcome.Lost+outcome.Doubled > 0:
-			testenv.Lost(t, "during the conversion: %+v", outcome)
-		case len(outcome.Errors) > 0:
-			t.Errorf("during the conversion: %+v", outcome)
-		}
-	}
+	application.Check(t, "the conversion")
 }
 
 // rollServers runs the task rolling, and calls visit for each machine's server when the task reaches that machine.

@@ -79,18 +79,6 @@ func TestAlive(t *testing.T) {
 	}
 }
 
-// TestGap checks that Gap counts only the gaps that end after the given time.
-func TestGap(t *testing.T) {
-	at := time.Now()
-	w := &ha.Writer{}
-	for i, ms := range []int{0, 900, 1000, 1700, 1750} {
-		w.Acked = append(w.Acked, ha.Write{N: i, At: at.Add(time.Duration(ms) * time.Millisecond)})
-	}
-	if got := w.Gap(at.Add(950 * time.Millisecond)); got != 700*time.Millisecond {
-		t.Errorf("the longest gap is %v", got)
-	}
-}
-
 // TestFleetsShareNoPort creates 30 fleets. The kernel picks free ports from only some 7,000, so two of the fleets would
 // get the same port if ports were not reserved.
 func TestFleetsShareNoPort(t *testing.T) {

@@ -60,7 +60,7 @@ func (f strictFleet) survives(name string, fault func(primary, replica *ha.Node)
 	f.must(err)
 	writes := func() {
 		since := time.Now().Add(300 * time.Millisecond)
-		testenv.Eventually(f.t, time.Minute, name+": writes are taken", func() bool { return w.Last().After(since) })
+		testenv.Eventually(f.t, time.Minute, name+": writes are taken", func() bool { return w.Last().At.After(since) })
 	}
 	writes()
 	began := time.Now()

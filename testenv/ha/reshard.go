@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"valkey/testenv"
+	"valkey/testenv/traffic"
 )
 
 // keysPerMigrate is how many keys one MIGRATE moves.
@@ -79,11 +80,11 @@ func migrateSome(from, to *Node, slot int) (more bool, err error) {
 }
 
 // StartWriter deletes WriteKey and starts a Writer that follows MOVED, and tries the next node after any other error.
-func (c Cluster) StartWriter(owner *Node) (*Writer, error) {
+func (c Cluster) StartWriter(owner *Node) (*traffic.Writer, error) {
 	if _, err := Ask(owner, askMax, "DEL", WriteKey); err != nil {
 		return nil, err
 	}
-	return WriteFlatOut(c.Appender(owner, writeMax)), nil
+	return traffic.StartWriter(WriteKey, traffic.FlatOut, c.Appender(owner, writeMax)), nil
 }
 
 // Appender returns a function that sends APPEND. It starts at the node first, follows MOVED, moves to the next node

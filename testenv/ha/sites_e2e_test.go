@@ -90,7 +90,7 @@ func (f twoSites) move(from, to site) {
 		return err == nil && strings.Count(info["sync_members"], ",") < len(to.servers)
 	})
 	moved := time.Now()
-	f.await("the writer has moved", func() bool { return w.Last().After(moved) })
+	f.await("the writer has moved", func() bool { return w.Last().At.After(moved) })
 	w.Stop()
 	keeps(f.t, target, w, "the move")
 }

@@ -43,7 +43,7 @@ func TestSlowPrimaryHandsOver(t *testing.T) {
 		return err == nil && named != slow
 	})
 	moved := time.Now()
-	testenv.Eventually(t, time.Minute, "it takes writes", func() bool { return w.Last().After(moved) })
+	testenv.Eventually(t, time.Minute, "it takes writes", func() bool { return w.Last().At.After(moved) })
 }
 
 // TestTasksBesideSlowReplica slows a replica until it is out of the in-sync set. Tasks that stop no server must still

@@ -15,6 +15,7 @@ import (
 
 	"valkey/testenv"
 	"valkey/testenv/ha"
+	"valkey/testenv/traffic"
 )
 
 // operator runs valkey-cli's tasks on a fleet.
@@ -137,7 +138,7 @@ func (op *operator) stoppedAt(text string, signal syscall.Signal, words ...strin
 }
 
 // write starts a client, and returns when one of its writes is acknowledged.
-func (op *operator) write() *ha.Writer {
+func (op *operator) write() *traffic.Writer {
 	op.t.Helper()
 	w, err := op.StartWriter(op.Settle(op.t))
 	op.check(err)
@@ -145,12 +146,12 @@ func (op *operator) write() *ha.Writer {
 	return w
 }
 
-func (op *operator) writes(w *ha.Writer) {
+func (op *operator) writes(w *traffic.Writer) {
 	op.t.Helper()
 	op.check(w.Await(op.t.Context()))
 }
 
-func (op *operator) lostNothing(w *ha.Writer) {
+func (op *operator) lostNothing(w *traffic.Writer) {
 	op.t.Helper()
 	op.writes(w)
 	w.Stop()
@@ -239,7 +240,7 @@ func restore(op *operator) {
 	op.fails("add --yes", "restore", "b.rdb")
 	op.ask(primary, "SET", "later", 1)
 	const key = "during the restore"
-	w := ha.WriteWith(key, func(key, value string) error {
+	w := traffic.StartWriter(key, traffic.TestPace, func(key, value string) error {
 		_, err := ha.Ask(primary, time.Minute, "APPEND", key, value)
 		return err
 	})
@@ -267,7 +268,7 @@ func restore(op *operator) {
 	for _, file := range replaced {
 		kept += "," + op.valueIn(file, key)
 	}
-	for _, write := range w.Acked {
+	for _, write := range w.Acked() {
 		if !strings.Contains(kept, fmt.Sprintf(",%d,", write.N)) {
 			testenv.Lost(t, "the acknowledged write %d is neither in the fleet nor in %v", write.N, replaced)
 			break
@@ -506,7 +507,7 @@ func TestRotatePassword(t *testing.T) {
 // keeps writing with password, and must see no error.
 func rotateUnder(op *operator, password string, words ...string) (printed string) {
 	client := &ha.Node{Addr: op.Settle(op.t).Addr, User: "default", Password: password}
-	w := ha.WriteWith(password[:3], func(key, value string) error {
+	w := traffic.StartWriter(password[:3], traffic.TestPace, func(key, value string) error {
 		_, err := ha.Ask(client, time.Minute, "APPEND", key, value)
 		if err != nil {
 			op.t.Errorf("a client fails during %s: %v", words, err)

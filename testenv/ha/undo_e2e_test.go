@@ -39,7 +39,7 @@ func TestUndoFlushAll(t *testing.T) {
 		f.ask(s, "BGREWRITEAOF")
 		rewritten(s)
 	}
-	if lost, _ := w.Lost(primary); lost == 0 {
+	if lost, _ := w.Lost(primary.Get); lost == 0 {
 		t.Fatal("FLUSHALL has lost nothing")
 	}
 

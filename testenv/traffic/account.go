@@ -109,6 +109,7 @@ func (a *Account) Note(report string) {
 func (a *Account) serve(call int) {
 	a.notePause(min(call, a.served+1))
 	a.served = max(a.served, call)
+	a.outcome.Received++
 }
 
 func (a *Account) notePause(call int) {

@@ -1,8 +1,8 @@
 // Package traffic has the clients of every harness, and the account of their errors, losses, doubles and pauses.
 //
 // An [Application] runs clients on go-redis, which the harness has pointed at a front port or at the sentinels. Each
-// client has an [Account], and [Application.Settle] turns those into outcomes. Package history has the checks that need
-// the final data, or the order of all requests.
+// client has an [Account], and [Application.Settle] turns those into outcomes. A [Writer] is for checks of a copy of
+// the data. Package history has the checks that need the order of all requests.
 package traffic
 
 import (
@@ -12,6 +12,7 @@ import (
 	"io"
 	"slices"
 	"sync"
+	"testing"
 	"time"
 
 	"valkey/testenv"
@@ -95,6 +96,21 @@ func (a *Application) Settle(limit time.Duration) (outcomes []Outcome, outage er
 		outcomes = append(outcomes, account.endPeriod(end))
 	}
 	return outcomes, outage
+}
+
+// Check settles the accounts, and returns their sum. Any error, loss or double fails the test, and an outage ends it.
+func (a *Application) Check(t testing.TB, after string) Outcome {
+	t.Helper()
+	outcomes, outage := a.Settle(2 * testenv.Patience)
+	for _, o := range outcomes {
+		if err := o.Flaw(); err != nil {
+			t.Errorf("after %s: %v", after, err)
+		}
+	}
+	if outage != nil {
+		t.Fatalf("after %s, %v", after, outage)
+	}
+	return Sum(outcomes...)
 }
 
 // newKey returns a name that no other client has, even on a fleet with earlier data.

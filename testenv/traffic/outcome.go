@@ -1,8 +1,9 @@
 package traffic
 
 import (
+	"errors"
+	"fmt"
 	"slices"
-	"testing"
 	"time"
 
 	"valkey/testenv"
@@ -11,8 +12,9 @@ import (
 // Outcome is what a client has noticed in some period.
 type Outcome struct {
 	// Client names the client, or in a [Sum] the one with the longest pause.
-	Client               string
-	Calls, Lost, Doubled int
+	Client string
+	// Received counts the calls that have had their full effect.
+	Calls, Received, Lost, Doubled int
 	// Pause is the longest time from the start of a call until it, or a later call, had its full effect.
 	Pause time.Duration
 	// Errors has what the library returned, in order.
@@ -22,21 +24,22 @@ type Outcome struct {
 // Flawless reports whether there was nothing to notice but a pause.
 func (o Outcome) Flawless() bool { return o.Lost == 0 && o.Doubled == 0 && len(o.Errors) == 0 }
 
-// Check fails the test unless the outcome is flawless. A loss or a double gets the mark that forbids a repeat.
-func (o Outcome) Check(t testing.TB, after string) {
-	t.Helper()
+// Flaw returns an error unless the outcome is flawless. A loss or a double has the mark that forbids a test's repeat.
+func (o Outcome) Flaw() (err error) {
 	if o.Lost > 0 || o.Doubled > 0 {
-		testenv.Lost(t, "after %s, %s has %d lost and %d doubled", after, o.Client, o.Lost, o.Doubled)
+		err = fmt.Errorf("%s: %s has %d lost and %d doubled", testenv.LostData, o.Client, o.Lost, o.Doubled)
 	}
 	if len(o.Errors) > 0 {
-		t.Errorf("after %s, %s has %d errors, the first: %s", after, o.Client, len(o.Errors), o.Errors[0])
+		err = errors.Join(err, fmt.Errorf("%s has %d errors, the first: %s", o.Client, len(o.Errors), o.Errors[0]))
 	}
+	return err
 }
 
 // Sum returns the outcome of several clients or periods together.
 func Sum(outcomes ...Outcome) (sum Outcome) {
 	for _, o := range outcomes {
 		sum.Calls += o.Calls
+		sum.Received += o.Received
 		sum.Lost += o.Lost
 		sum.Doubled += o.Doubled
 		sum.Errors = slices.Concat(sum.Errors, o.Errors)

@@ -105,7 +105,7 @@ func (s *side) underWriter(ctx context.Context, shard ha.Shard, event func() err
 		return err
 	}
 	stop()
-	lost, err := w.Lost(shard.Replicas[0])
+	lost, err := w.Lost(shard.Replicas[0].Get)
 	s.add("1 longest write gap, ms", ms(w.Gap(at)))
 	s.add("2 acknowledged writes lost", float64(lost))
 	return err

@@ -13,6 +13,7 @@ import (
 
 	"valkey/testenv"
 	"valkey/testenv/ha"
+	"valkey/testenv/traffic"
 )
 
 // pauses measures how long a client of a front port that keeps sessions waits when a strict primary's machine fails.
@@ -70,7 +71,7 @@ func (s *side) pauseRound(ctx context.Context, signal syscall.Signal, withLeader
 	}
 	client := frontClient{addr: f.Front.Addr}
 	defer client.close()
-	w := ha.WriteFlatOut(client.append)
+	w := traffic.StartWriter(ha.WriteKey, traffic.FlatOut, client.append)
 	stop := sync.OnceFunc(w.Stop)
 	defer stop()
 	// The random delay lets the fault hit periodic timers at any phase.
@@ -89,7 +90,7 @@ func (s *side) pauseRound(ctx context.Context, signal syscall.Signal, withLeader
 		return err
 	}
 	stop()
-	lost, err := w.Lost(f.Front)
+	lost, err := w.Lost(f.Front.Get)
 	if err != nil {
 		return err
 	}

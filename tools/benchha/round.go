@@ -63,11 +63,11 @@ func (s *side) round(ctx context.Context, o options, kind string, n int) error {
 	if err != nil {
 		return err
 	}
-	lost, err := w.Lost(primary)
+	lost, err := w.Lost(primary.Get)
 	if err != nil {
 		return err
 	}
-	if len(w.Acked) == 0 || !w.Acked[len(w.Acked)-1].At.After(at.Add(first)) {
+	if !w.Last().At.After(at.Add(first)) {
 		return errors.New("no write was acknowledged after the failover")
 	}
 	s.add("1 first sentinel, ms", ms(first-detection))
@@ -107,12 +107,12 @@ func (s *side) loseReplica(ctx context.Context, signal syscall.Signal) error {
 	if err := syscall.Kill(victim.PID, signal); err != nil {
 		return err
 	}
-	resumed := testenv.Until(func() bool { return w.Last().After(at.Add(afterwards)) })
+	resumed := testenv.Until(func() bool { return w.Last().At.After(at.Add(afterwards)) })
 	if err := await(ctx, watchMax, resumed); err != nil {
 		return fmt.Errorf("writes did not resume without the replica: %w", err)
 	}
 	stop()
-	lost, err := w.Lost(primary)
+	lost, err := w.Lost(primary.Get)
 	if err != nil {
 		return err
 	}

@@ -16,6 +16,7 @@ import (
 	"valkey/internal/slot"
 	"valkey/testenv"
 	"valkey/testenv/ha"
+	"valkey/testenv/traffic"
 )
 
 const (
@@ -124,7 +125,7 @@ func openLibraries(ctx context.Context, c *ha.StrictCluster) ([]library, error) 
 
 // shardWriter is one library's writer to one shard.
 type shardWriter struct {
-	*ha.Writer
+	*traffic.Writer
 	library string
 	shard   *ha.Fleet
 	// errors collects the failed writes' errors. Read it only after the writer has stopped.
@@ -147,7 +148,7 @@ func startShardWriter(l library, f *ha.Fleet) (*shardWriter, error) {
 			continue
 		}
 		w := &shardWriter{library: l.name, shard: f}
-		w.Writer = ha.WriteWith(key, func(key, value string) error {
+		w.Writer = traffic.StartWriter(key, traffic.TestPace, func(key, value string) error {
 			err := l.append(key, value)
 			if err != nil {
 				w.errors = append(w.errors, err)
@@ -223,7 +224,7 @@ func (s *side) addShardFigures(writers []*shardWriter, struck *ha.Fleet, at time
 		if err != nil {
 			return err
 		}
-		lost, err := w.Lost(primary)
+		lost, err := w.Lost(primary.Get)
 		if err != nil {
 			return err
 		}

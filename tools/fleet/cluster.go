@@ -96,12 +96,12 @@ func clusterDemo(ctx context.Context, o options) error {
 	}
 	fmt.Printf("%6d ms  the target acknowledges writes\n", time.Since(moved).Milliseconds())
 	stop()
-	lost, err := w.Lost(target)
+	lost, err := w.Lost(target.Get)
 	if err != nil {
 		return err
 	}
 	fmt.Printf("\nwrites acknowledged %d, acknowledged and lost %d; longest gap while the slots moved %v\n\n",
-		len(w.Acked), lost, w.Gap(moved).Round(100*time.Microsecond))
+		len(w.Acked()), lost, w.Gap(moved).Round(100*time.Microsecond))
 	_, _, err = bringCluster(ctx, o)
 	return err
 }

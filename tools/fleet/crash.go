@@ -10,6 +10,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"valkey/testenv/ha"
+	"valkey/testenv/traffic"
 )
 
 const (
@@ -46,19 +47,21 @@ func crashUnderClients(ctx context.Context, f *ha.Fleet) error {
 	if _, err := awaitService(ctx, f, nil); err != nil {
 		return err
 	}
-	var flows []routedFlow
-	for _, route := range []ha.Route{ha.ByFront, ha.BySentinels} {
+	all := newApplications(ctx, traffic.FlatOut)
+	defer all.stop()
+	for route, a := range all {
 		for range applicationsPerRoute {
-			application, err := f.StartBusyApplication(ctx, route)
-			if err != nil {
-				return err
-			}
-			defer application.Stop()
-			flows = append(flows, flowsOf(application, route)...)
+			client := f.Client(route)
+			a.Queue("go-redis queue", client, client, 1, popMax)
+			a.Counter("go-redis counter", client)
 		}
 	}
 	fmt.Print("clients at their default settings use queues (RPUSH, BLPOP) and counters (INCR)\n\n")
-	primary, err := awaitService(ctx, f, flows)
+	return errors.Join(crashPrimaries(ctx, f, all), all.report("crashes"))
+}
+
+func crashPrimaries(ctx context.Context, f *ha.Fleet, all applications) error {
+	primary, err := awaitService(ctx, f, all)
 	if err != nil {
 		return err
 	}
@@ -67,13 +70,13 @@ func crashUnderClients(ctx context.Context, f *ha.Fleet) error {
 		if err := f.Kill(syscall.SIGKILL, victim); err != nil {
 			return err
 		}
-		if err := errors.Join(awaitFlows(ctx, flows), f.Start(victim)); err != nil {
+		if err := errors.Join(all.awaitProgress(), f.Start(victim)); err != nil {
 			return err
 		}
-		if primary, err = awaitService(ctx, f, flows); err != nil {
+		if primary, err = awaitService(ctx, f, all); err != nil {
 			return err
 		}
 		fmt.Printf("killed %s, the primary, with SIGKILL; %s leads\n", victim.Name, primary.Name)
 	}
-	return reportFlows(flows, "crashes")
+	return nil
 }

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"strconv"
 	"strings"
 	"sync"
 	"syscall"
@@ -13,10 +12,12 @@ import (
 
 	"valkey/testenv"
 	"valkey/testenv/ha"
+	"valkey/testenv/traffic"
 )
 
 const (
 	demoKey    = "demo:written"
+	callMax    = 500 * time.Millisecond
 	warmUp     = time.Second     // How long the client writes before the primary is killed.
 	failureMax = 2 * time.Minute // Time limit for writes to resume.
 	afterwards = 2 * time.Second // afterwards is how long the client keeps writing after writes have resumed.
@@ -38,22 +39,20 @@ func demo(ctx context.Context, o options) error {
 		return err
 	}
 	topology(f)
-	w, err := newDemoWriter(f)
-	if err != nil {
-		return err
-	}
-	defer w.close()
+	options := f.FailoverOptions()
+	options.MaxRetries = -1
+	options.DialTimeout, options.ReadTimeout = callMax, callMax
+	client := redis.NewFailoverClient(options)
+	defer client.Close() //nolint:errcheck // No request is in flight.
 	fmt.Printf("\na client writes through the sentinels, one write after the other, to %s\n", primary.Name)
 	ctx, cancel := context.WithTimeout(ctx, failureMax)
 	defer cancel()
-	if err := w.client.Del(ctx, demoKey).Err(); err != nil {
+	if err := client.Del(ctx, demoKey).Err(); err != nil {
 		return fmt.Errorf("the client cannot write: %w", err)
 	}
-	var writing sync.WaitGroup
-	stop := make(chan struct{})
-	writing.Go(func() { w.run(ctx, stop) }) // The goroutine runs until finish closes stop and waits for it.
-	finish := sync.OnceFunc(func() { close(stop); writing.Wait() })
-	defer finish()
+	write := func(key, value string) error { return client.Append(ctx, key, value).Err() }
+	w := traffic.StartWriter(demoKey, traffic.FlatOut, write)
+	defer w.Stop()
 	if err := testenv.Pause(ctx, warmUp); err != nil {
 		return err
 	}
@@ -65,7 +64,6 @@ func demo(ctx context.Context, o options) error {
 
 	at := time.Now()
 	tell.from(at)
-	w.from(at)
 	evidence := fmt.Sprint(f.Options.DownAfter, " of silence")
 	if f.Options.CrashAfter != 0 {
 		evidence = fmt.Sprint(f.Options.CrashAfter, " of refused connections")
@@ -77,17 +75,21 @@ func demo(ctx context.Context, o options) error {
 	if err := f.Kill(syscall.SIGKILL, primary); err != nil {
 		return err
 	}
-	select {
-	case first := <-w.resumed:
-		fmt.Printf("%6d ms  first write after it is acknowledged\n", first.Sub(at).Milliseconds())
-	case <-ctx.Done():
-		return fmt.Errorf("no write was acknowledged after the failure: %w (logs in %s)", ctx.Err(), f.Dir)
+	if err := w.Await(ctx); err != nil {
+		return fmt.Errorf("after the failure, %w (logs in %s)", err, f.Dir)
 	}
+	fmt.Printf("%6d ms  first write after it is acknowledged\n", time.Since(at).Milliseconds())
 	if err := testenv.Pause(ctx, afterwards); err != nil {
 		return err
 	}
-	finish()
-	if err := w.report(ctx, f); err != nil {
+	w.Stop()
+	lost, err := w.Lost(func(key string) (string, error) { return client.Get(ctx, key).Result() })
+	if err != nil {
+		return fmt.Errorf("read what was written: %w", err)
+	}
+	fmt.Printf("\nwrites acknowledged %d, refused or unanswered %d, acknowledged and lost %d\n",
+		len(w.Acked()), w.Failures, lost)
+	if err := lossInStrictMode(f, lost); err != nil {
 		return err
 	}
 	fmt.Printf("\n%s comes back, and will follow the new primary\n", primary.Name)
@@ -97,87 +99,6 @@ func demo(ctx context.Context, o options) error {
 		fmt.Printf("\nThe primary is now %s:\n\n  %s set greeting hello\n", primary.Name, cli(f, primary, o.bin))
 	}
 	return err
-}
-
-// demoWriter appends numbers to a key through go-redis.
-type demoWriter struct {
-	client *redis.Client
-	// resumed receives the time of the first write that is acknowledged after the failure.
-	resumed chan time.Time
-
-	mu sync.Mutex
-	// since is the time of the failure, or zero before it.
-	since time.Time
-	acked []int
-	fails int
-}
-
-func newDemoWriter(f *ha.Fleet) (*demoWriter, error) {
-	// A URL avoids the library's option field "MasterName", as that word is banned from identifiers here.
-	addrs := f.SentinelAddrs()
-	o, err := redis.ParseFailoverURL(fmt.Sprintf("redis://%s?master_name=%s&addr=%s&max_retries=-1&dial_timeout=500ms&"+
-		"read_timeout=500ms", addrs[0], ha.Name, strings.Join(addrs[1:], "&addr=")))
-	if err != nil {
-		return nil, err
-	}
-	return &demoWriter{resumed: make(chan time.Time, 1), client: redis.NewFailoverClient(o)}, nil
-}
-
-func (w *demoWriter) close() { _ = w.client.Close() } // No request is in flight.
-
-func (w *demoWriter) from(at time.Time) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.since = at
-}
-
-func (w *demoWriter) run(ctx context.Context, stop <-chan struct{}) {
-	for n := 1; ; n++ {
-		select {
-		case <-stop:
-			return
-		default:
-		}
-		began := time.Now()
-		err := w.client.Append(ctx, demoKey, strconv.Itoa(n)+",").Err()
-		w.mu.Lock()
-		if err == nil {
-			w.acked = append(w.acked, n)
-			if !w.since.IsZero() && began.After(w.since) {
-				select {
-				case w.resumed <- time.Now():
-				default: // An earlier write has been reported.
-				}
-			}
-		} else {
-			w.fails++
-		}
-		w.mu.Unlock()
-		if err != nil && testenv.Pause(ctx, time.Millisecond) != nil {
-			return
-		}
-	}
-}
-
-// report prints how many writes were acknowledged, and how many of those the new primary lacks.
-func (w *demoWriter) report(ctx context.Context, f *ha.Fleet) error {
-	text, err := w.client.Get(ctx, demoKey).Result()
-	if err != nil {
-		return fmt.Errorf("read what was written: %w", err)
-	}
-	held := map[string]bool{}
-	for n := range strings.SplitSeq(text, ",") {
-		held[n] = true
-	}
-	lost := 0
-	for _, n := range w.acked {
-		if !held[strconv.Itoa(n)] {
-			lost++
-		}
-	}
-	fmt.Printf("\nwrites acknowledged %d, refused or unanswered %d, acknowledged and lost %d\n",
-		len(w.acked), w.fails, lost)
-	return lossInStrictMode(f, lost)
 }
 
 // lossInStrictMode returns an error with the mark of lost data if a fleet has lost writes that it promised to keep.

@@ -4,88 +4,84 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"time"
 
 	"valkey/testenv"
 	"valkey/testenv/ha"
+	"valkey/testenv/traffic"
 )
 
-// routedFlow is one of an application's message flows, with the route by which its clients reach the primary.
-type routedFlow struct {
-	*ha.Flow
-	route ha.Route
-}
+// popMax is the timeout of a worker's BLPOP.
+const popMax = 5 * time.Second
 
-func flowsOf(application *ha.Application, route ha.Route) (flows []routedFlow) {
-	for _, flow := range application.Flows {
-		flows = append(flows, routedFlow{flow, route})
+var routes = []ha.Route{ha.ByFront, ha.BySentinels}
+
+// applications has the same clients on each route.
+type applications map[ha.Route]*traffic.Application
+
+func newApplications(ctx context.Context, pace time.Duration) applications {
+	all := applications{}
+	for _, route := range routes {
+		all[route] = traffic.NewApplication(ctx, pace)
+		all[route].ArrivalMax = 0 // Each consumer is alone, so its numbers arrive in order.
 	}
-	return flows
+	return all
 }
 
-// awaitService waits until the fleet is healthy and every flow makes progress.
-func awaitService(ctx context.Context, f *ha.Fleet, flows []routedFlow) (primary *ha.Node, err error) {
+func (all applications) stop() {
+	for _, a := range all {
+		a.Stop()
+	}
+}
+
+// awaitService waits until the fleet is healthy and every client makes progress.
+func awaitService(ctx context.Context, f *ha.Fleet, all applications) (primary *ha.Node, err error) {
 	ctx, cancel := context.WithTimeout(ctx, healthyMax)
 	defer cancel()
 	if err := testenv.Pause(ctx, warmUp); err != nil {
 		return nil, err
 	}
 	if primary, err = f.AwaitHealthy(ctx); err != nil {
-		return nil, errors.Join(err, lossAtFront(flows))
+		return nil, err
 	}
-	return primary, awaitFlows(ctx, flows)
+	return primary, all.awaitProgress()
 }
 
-// awaitFlows waits until every flow makes progress.
-func awaitFlows(ctx context.Context, flows []routedFlow) error {
-	for _, flow := range flows {
-		if err := flow.Await(ctx); err != nil {
-			return errors.Join(fmt.Errorf("by the %s: %w", flow.route, err), lossAtFront(flows))
+func (all applications) awaitProgress() error {
+	for route, a := range all {
+		if err := a.AwaitService(time.Now(), healthyMax); err != nil {
+			return fmt.Errorf("by the %s: %w", route, err)
 		}
 	}
 	return nil
 }
 
-// reportFlows prints one row for all flows with the same route and name. It returns an error if clients of the front
-// port noticed the disruptions. events describes those disruptions for the error message.
-func reportFlows(flows []routedFlow, events string) (err error) {
-	type group struct {
-		route ha.Route
-		name  string
-	}
-	var groups []group
-	outcomes := map[group]ha.Outcome{}
-	for _, flow := range flows {
-		g := group{flow.route, flow.Name}
-		if _, known := outcomes[g]; !known {
-			groups = append(groups, g)
-		}
-		outcomes[g] = outcomes[g].Plus(flow.Outcome())
-	}
+// report prints one row for all clients with the same route and name. It returns an error if clients of the front port
+// noticed the disruptions, which events names.
+func (all applications) report(events string) (err error) {
 	const row = "%-10v  %-16v  %8v  %6v  %4v  %7v  %13v\n"
 	fmt.Printf("\n"+row, "through", "clients", "received", "errors", "lost", "doubled", "longest pause")
-	for _, g := range groups {
-		o := outcomes[g]
-		fmt.Printf(row, g.route, g.name, o.Received, len(o.Errors), o.Lost, o.Doubled,
-			fmt.Sprint(o.Pause.Milliseconds(), " ms"))
-		if g.route == ha.ByFront && !o.Flawless() {
-			err = errors.Join(err, fmt.Errorf("the front port has not hidden the %s from the %s; its first errors: %q",
-				events, g.name, o.Errors[:min(len(o.Errors), 3)]))
+	for _, route := range routes {
+		outcomes, _ := all[route].Settle(0) // The demo has waited for service, or failed for lack of it.
+		for _, o := range sumByClient(outcomes) {
+			fmt.Printf(row, route, o.Client, o.Received, len(o.Errors), o.Lost, o.Doubled,
+				fmt.Sprint(o.Pause.Milliseconds(), " ms"))
+			if flaw := o.Flaw(); flaw != nil && route == ha.ByFront {
+				err = errors.Join(err, fmt.Errorf("the front port has not hidden the %s: %w", events, flaw))
+			}
 		}
 	}
-	return errors.Join(err, lossAtFront(flows))
+	return err
 }
 
-// lossAtFront returns an error with the mark of lost data if the front port has lost or doubled anything. Without the
-// mark, a test of the demo would be repeated as flaky.
-func lossAtFront(flows []routedFlow) error {
-	var sum ha.Outcome
-	for _, flow := range flows {
-		if flow.route == ha.ByFront {
-			sum = sum.Plus(flow.Outcome())
+func sumByClient(outcomes []traffic.Outcome) (sums []traffic.Outcome) {
+	for _, o := range outcomes {
+		if i := slices.IndexFunc(sums, func(sum traffic.Outcome) bool { return sum.Client == o.Client }); i >= 0 {
+			sums[i] = traffic.Sum(sums[i], o)
+		} else {
+			sums = append(sums, o)
 		}
 	}
-	if sum.Lost == 0 && sum.Doubled == 0 {
-		return nil
-	}
-	return fmt.Errorf("%s: %d lost and %d doubled through the front port", testenv.LostData, sum.Lost, sum.Doubled)
+	return sums
 }

@@ -20,14 +20,15 @@ func TestOnlyABrokenPromiseIsMarkedAsLostData(t *testing.T) {
 		{ha.ByFront, []int{1, 1, 2}, true},
 		{ha.BySentinels, []int{2, 2}, false},
 	} {
-		flow := ha.NewFlow("queue")
-		flow.Sent(1)
-		flow.Sent(2)
+		all := newApplications(t.Context(), 0)
+		flow := all[c.route].Open("queue")
+		flow.Sent(flow.Begin())
+		flow.Sent(flow.Begin())
 		flow.Failed("timeout")
 		for _, n := range c.received {
 			flow.Received(n)
 		}
-		err := reportFlows([]routedFlow{{flow, c.route}}, "crashes")
+		err := all.report("crashes")
 		if strings.Contains(fmt.Sprint(err), testenv.LostData) != c.marked {
 			t.Errorf("%+v: %v", c, err)
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"valkey/testenv/ha"
+	"valkey/testenv/traffic"
 )
 
 // maintenanceDemo restarts every server in turn, and counts what applications notice of it.
@@ -21,17 +22,21 @@ func maintenanceDemo(ctx context.Context, o options) error {
 	if f.Front == nil {
 		return fmt.Errorf("the fleet in %s has no front port; %s", f.Dir, removalHint)
 	}
-	var flows []routedFlow
-	for _, route := range []ha.Route{ha.ByFront, ha.BySentinels} {
-		application, err := f.StartApplication(ctx, route)
-		if err != nil {
+	all := newApplications(ctx, traffic.TestPace)
+	defer all.stop()
+	for route, a := range all {
+		client := f.ClientWithoutRetries(route)
+		a.Queue("go-redis queue", client, client, 1, popMax)
+		if err := a.Channel("go-redis channel", client, client); err != nil {
 			return err
 		}
-		defer application.Stop()
-		flows = append(flows, flowsOf(application, route)...)
 	}
 	fmt.Print("\nclients pass numbers through a queue (RPUSH, BLPOP) and a channel (PUBLISH, SUBSCRIBE)\n\n")
-	primary, err := awaitService(ctx, f, flows)
+	return errors.Join(restartServers(ctx, f, all), all.report("restarts"))
+}
+
+func restartServers(ctx context.Context, f *ha.Fleet, all applications) error {
+	primary, err := awaitService(ctx, f, all)
 	if err != nil {
 		return err
 	}
@@ -43,10 +48,10 @@ func maintenanceDemo(ctx context.Context, o options) error {
 		if err := errors.Join(f.Kill(syscall.SIGTERM, server), f.Start(server)); err != nil {
 			return err
 		}
-		if primary, err = awaitService(ctx, f, flows); err != nil {
+		if primary, err = awaitService(ctx, f, all); err != nil {
 			return err
 		}
 		fmt.Printf("restarted %s, %s, with SIGTERM; %s leads\n", server.Name, role, primary.Name)
 	}
-	return reportFlows(flows, "restarts")
+	return nil
 }

@@ -168,11 +168,11 @@ func shardsDemo(ctx context.Context, o options) error {
 	if err != nil {
 		return err
 	}
-	lost, err := w.Lost(successor)
+	lost, err := w.Lost(successor.Get)
 	if err != nil {
 		return err
 	}
 	showShards(c)
-	fmt.Printf("\nwrites acknowledged %d, acknowledged and lost %d\n", len(w.Acked), lost)
+	fmt.Printf("\nwrites acknowledged %d, acknowledged and lost %d\n", len(w.Acked()), lost)
 	return lossInStrictMode(f, lost)
 }
