@@ -23,12 +23,12 @@ func TestChartDrainsBehindANameCache(t *testing.T) {
 			r := installChart(t, buildChartTools(t).render(t, fmt.Sprint(chartAuth, "strict: ", strict)))
 			servers, sentinels := r.podsOf("server"), r.podsOf("sentinel")
 			r.names.cacheSeconds.Store(30)
-			r.writer.longestPause.Store(0)
+			began := time.Now()
 			r.replace(servers[1], sentinels[1])
 			r.replace(servers[0], sentinels[0])
 			r.settle("two drains")
 			// The bound allows for a slow machine, and is still far below the lifetime of the DNS cache.
-			pause := time.Duration(r.writer.longestPause.Load())
+			pause := r.writer.Gap(began)
 			t.Log("the longest pause is", pause)
 			if pause > 5*time.Second {
 				t.Error("writes have waited for the name server")

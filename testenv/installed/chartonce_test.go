@@ -49,8 +49,7 @@ func TestChartSwitchesExactlyOnce(t *testing.T) {
 		r.update(tools.render(t, chartAuth+value), func(*pod) {})
 		r.settle(value)
 		r.deployment().wantExactlyOnce(on)
-		o, _ := apps.check(value)
-		t.Log("the longest pause is", o.pause)
+		t.Log("the longest pause is", apps.Check(t, value).Pause)
 	}
 }
 

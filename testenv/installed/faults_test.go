@@ -3,15 +3,15 @@
 package installed
 
 import (
-	"fmt"
+	"errors"
 	"math/rand/v2"
 	"slices"
 	"strings"
 	"syscall"
-	"testing"
 	"time"
 
 	"valkey/testenv"
+	"valkey/testenv/lab"
 )
 
 // faultKinds are named by an action and its target.
@@ -25,7 +25,7 @@ var faultKinds = []string{
 // fault is ready to strike.
 type fault struct {
 	victim string
-	strike func() (lift func())
+	strike func() (lab.Repair, error)
 }
 
 // prepare chooses the victim of a fault in a whole fleet.
@@ -72,42 +72,31 @@ func (d *deployment) remoteVictim(target string) *node {
 	return nil
 }
 
-func send(t *testing.T, signal syscall.Signal, pids []int) {
-	t.Helper()
-	for _, pid := range pids {
-		if err := syscall.Kill(pid, signal); err != nil {
-			t.Fatal(err)
-		}
-	}
-}
-
 func kill(n *node) fault {
-	pids := n.processes()
-	return fault{n.name, func() func() {
-		send(n.t, syscall.SIGKILL, pids)
-		return n.restart
-	}}
+	pid := n.process()
+	restart := func() error {
+		n.restart()
+		return nil
+	}
+	return fault{n.name, func() (lab.Repair, error) { return restart, syscall.Kill(pid, syscall.SIGKILL) }}
 }
 
 func freeze(n *node) fault {
-	pids := n.processes()
-	return fault{n.name, func() func() {
-		send(n.t, syscall.SIGSTOP, pids)
-		return func() { send(n.t, syscall.SIGCONT, pids) }
-	}}
+	pid := n.process()
+	return fault{n.name, func() (lab.Repair, error) { return lab.Freeze(pid) }}
 }
 
 // cut takes the node's whole machine or pod off the network.
 func cut(n *node) fault {
-	network := n.namespace()
-	return fault{n.name, func() func() { return network.drop([]string{"iif != lo"}, []string{"oif != lo"}) }}
+	h := n.host()
+	return fault{n.name, func() (lab.Repair, error) { return func() error { return lab.Heal(h) }, h.Unplug() }}
 }
 
 // flow is some connections that one node has opened to another.
 type flow struct {
 	from, to *node
-	// sources are their addresses at from.
-	sources []string
+	// sockets are their ends at from.
+	sockets []lab.Socket
 }
 
 func between(from, to *node) flow { return flow{from, to, from.connectionsTo(to)} }
@@ -126,8 +115,8 @@ func (d *deployment) flow(target string, random *rand.Rand) flow {
 	default:
 		f := between(d.nextReplica(), d.primary)
 		streams := d.primary.ask("client list type replica")
-		f.sources = slices.DeleteFunc(f.sources, func(source string) bool {
-			isStream := strings.Contains(streams, " addr="+source+" ")
+		f.sockets = slices.DeleteFunc(f.sockets, func(s lab.Socket) bool {
+			isStream := strings.Contains(streams, " addr="+s.Local.String()+" ")
 			return isStream != (target == "stream")
 		})
 		return f
@@ -142,41 +131,37 @@ type direction struct {
 
 var directions = []direction{{"->", true, false}, {"<-", false, true}, {"<->", true, true}}
 
-// drop discards the flow's packets, as a firewall does that has forgotten it. New connections work. Packets vanish at
-// their receiver, since a sender's kernel would notice.
 func (f flow) drop(way direction) fault {
-	if len(f.sources) == 0 {
-		f.from.t.Fatalf("%s has no such connection to %s", f.from.name, f.to.name)
+	near, far := f.from.host(), f.to.host()
+	if f.from.container == f.to.container {
+		far = near // A namespace has one set of filters.
 	}
-	var sent, received []string
-	for _, source := range f.sources {
-		ip, port, _ := strings.Cut(source, ":")
+	return fault{f.from.ip + " " + way.arrow + " " + f.to.ip, func() (repair lab.Repair, err error) {
 		if way.sent {
-			sent = append(sent, fmt.Sprintf("ip saddr %s tcp sport %s tcp dport %s", ip, port, f.to.port))
+			err = far.DropFlows(lab.Reversed(f.sockets))
 		}
 		if way.received {
-			received = append(received, fmt.Sprintf("ip saddr %s tcp sport %s tcp dport %s", f.to.ip, f.to.port, port))
+			err = errors.Join(err, near.DropFlows(f.sockets))
 		}
-	}
-	near, far := f.from.namespace(), f.to.namespace()
-	return fault{f.from.ip + " " + way.arrow + " " + f.to.ip, func() func() {
-		liftFar, liftNear := far.drop(sent, nil), near.drop(received, nil)
-		return func() {
+		return func() error {
 			f.awaitClosed(near)
-			liftFar()
-			liftNear()
-		}
+			return errors.Join(lab.Heal(near), lab.Heal(far))
+		}, err
 	}}
 }
 
 // awaitClosed lets a drop last until its victim has given the connections up, in case that is what hurts.
-func (f flow) awaitClosed(near namespace) {
+func (f flow) awaitClosed(near *lab.Host) {
 	const limit, pace = 5 * time.Second, 200 * time.Millisecond
+	isDropped := func(s lab.Socket) bool {
+		return slices.ContainsFunc(f.sockets, func(dropped lab.Socket) bool { return dropped.Local == s.Local })
+	}
 	allClosed := testenv.Until(func() bool {
-		open := strings.Fields(near.run("ss", "-Htn", "state", "established", "dst", f.to.address()))
-		return !slices.ContainsFunc(f.sources, func(source string) bool { return slices.Contains(open, source) })
+		open, err := near.Connections()
+		noError(f.from.t, err)
+		return !slices.ContainsFunc(open, isDropped)
 	})
-	if testenv.PollEvery(near.t.Context(), limit, pace, allClosed) != nil {
-		near.t.Logf("%s has kept a dead connection to %s", f.from.name, f.to.name)
+	if testenv.PollEvery(f.from.t.Context(), limit, pace, allClosed) != nil {
+		f.from.t.Logf("%s has kept a dead connection to %s", f.from.name, f.to.name)
 	}
 }

@@ -12,6 +12,9 @@ import (
 	"testing"
 	"time"
 
+	"valkey/testenv/lab"
+	"valkey/testenv/traffic"
+
 	"github.com/redis/go-redis/v9"
 )
 
@@ -23,10 +26,10 @@ var (
 // heavyWork is what a healthy fleet must bear without a failover.
 type heavyWork struct {
 	*deployment
-	apps *applications
+	apps *traffic.Application
 	// client uses the front port, and never repeats a command.
 	client  *redis.Client
-	results map[string][]outcome
+	results map[string][]traffic.Outcome
 	// firstEpoch is the epoch before the work.
 	firstEpoch int
 	// fullSyncs counts those since then, and lastSyncs has each server's last sync_full.
@@ -39,7 +42,7 @@ const workRow = "%-8s  %-26s %7v %v %10v %11v\n"
 func TestRoleUnderHeavyWork(t *testing.T) {
 	d := installExactlyOnce(t, nil)
 	d.awaitWhole()
-	w := &heavyWork{deployment: d, results: map[string][]outcome{}, firstEpoch: d.epoch(), lastSyncs: map[*node]int{}}
+	w := &heavyWork{deployment: d, results: map[string][]traffic.Outcome{}, firstEpoch: d.epoch(), lastSyncs: map[*node]int{}}
 	w.newFullSyncs()
 	w.client = redis.NewClient(d.front.options())
 	defer w.client.Close()
@@ -53,7 +56,7 @@ func TestRoleUnderHeavyWork(t *testing.T) {
 	for first := true; first || time.Since(began).Minutes() < *minutes; first = false {
 		w.round("", func() {})
 		w.round(", CPU quota", w.limitCPU())
-		w.round(", delay", delayPackets(t, d.servers))
+		w.round(", delay", w.delayPackets())
 	}
 	if failovers := d.epoch() - w.firstEpoch; failovers != 0 || w.fullSyncs != 1 {
 		t.Errorf("%d failovers and %d full syncs, want none and one", failovers, w.fullSyncs)
@@ -76,10 +79,10 @@ func (w *heavyWork) step(name string, work func() error) {
 	}
 	took := time.Since(began).Round(100 * time.Millisecond)
 	w.awaitWhole()
-	o, _ := w.apps.check(name)
+	o := w.apps.Check(w.t, name)
 	w.results[name] = append(w.results[name], o)
 	w.fullSyncs += w.newFullSyncs()
-	fmt.Fprintf(os.Stdout, workRow, began.UTC().Format(time.TimeOnly), name, took, o,
+	fmt.Fprintf(os.Stdout, workRow, began.UTC().Format(time.TimeOnly), name, took, columns(o),
 		w.epoch()-w.firstEpoch, w.fullSyncs)
 }
 
@@ -149,6 +152,16 @@ func (w *heavyWork) runScript(command string) error {
 		while os.clock() < began + 2 do end
 		return reply`
 	return w.client.Eval(w.t.Context(), script, []string{"scripts"}, command).Err()
+}
+
+func (w *heavyWork) delayPackets() (lift func()) {
+	var hosts []*lab.Host
+	for _, n := range w.servers {
+		hosts = append(hosts, n.host())
+	}
+	repair, err := lab.Delay(hosts)
+	noError(w.t, err)
+	return func() { noError(w.t, repair()) }
 }
 
 // limitCPU gives each machine half a core: 50 ms in every 100 ms.

@@ -3,12 +3,9 @@
 package installed
 
 import (
-	"crypto/rand"
-	"fmt"
 	"net"
-	"os/exec"
+	"net/netip"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,6 +13,7 @@ import (
 	"time"
 
 	"valkey/testenv"
+	"valkey/testenv/lab"
 
 	"github.com/redis/go-redis/v9"
 )
@@ -56,71 +54,40 @@ func (n *node) info(section string) map[string]string {
 	return fields
 }
 
-// namespace is the file of a container's network namespace.
-type namespace struct {
-	t    *testing.T
-	path string
+// host returns the node's container, as it is now, for the lab's faults. These need no tools or privileges inside it.
+func (n *node) host() *lab.Host {
+	pid, err := strconv.Atoi(docker(n.t, "inspect", "-f", "{{.State.Pid}}", n.container))
+	noError(n.t, err)
+	h, err := lab.Attach(n.name, netip.MustParseAddr(n.ip), pid)
+	noError(n.t, err)
+	n.t.Cleanup(h.Detach)
+	return h
 }
 
-func (n *node) namespace() namespace {
-	return namespace{n.t, docker(n.t, "inspect", "-f", "/proc/{{.State.Pid}}/ns/net", n.container)}
+// process returns the id, on this machine, of the process that listens on the node's port.
+func (n *node) process() int {
+	listeners, err := n.host().Listeners(int(netip.MustParseAddrPort(n.address()).Port()))
+	if err != nil || len(listeners) == 0 || len(listeners[0].Owners) != 1 {
+		n.t.Fatalf("%s does not run as one process: %v, %v", n.name, listeners, err)
+	}
+	return listeners[0].Owners[0]
 }
 
-// run runs a program of this machine in the namespace, so the containers need neither tools nor privileges.
-func (ns namespace) run(command ...string) string {
-	ns.t.Helper()
-	out, err := exec.Command("nsenter", append([]string{"--net=" + ns.path}, command...)...).CombinedOutput()
+// connectionsTo returns the connections that the node has opened to another.
+func (n *node) connectionsTo(other *node) []lab.Socket {
+	own := n.process()
+	all, err := n.host().Connections()
+	noError(n.t, err)
+	return slices.DeleteFunc(all, func(s lab.Socket) bool {
+		return s.Peer.String() != other.address() || !slices.Contains(s.Owners, own)
+	})
+}
+
+func noError(t *testing.T, err error) {
+	t.Helper()
 	if err != nil {
-		ns.t.Fatalf("%v: %v\n%s", command, err, out)
+		t.Fatal(err)
 	}
-	return string(out)
-}
-
-// drop silently discards the packets that match any of the nftables expressions.
-func (ns namespace) drop(incoming, outgoing []string) (lift func()) {
-	table := "inet fault" + rand.Text()
-	script := "add table " + table
-	for hook, matches := range map[string][]string{"input": incoming, "output": outgoing} {
-		script += fmt.Sprintf("; add chain %s %[2]s { type filter hook %[2]s priority 0; }", table, hook)
-		for _, match := range matches {
-			script += fmt.Sprintf("; add rule %s %s %s drop", table, hook, match)
-		}
-	}
-	ns.run("nft", script)
-	return func() { ns.run("nft", "delete table "+table) }
-}
-
-var socketOwner = regexp.MustCompile(`pid=(\d+)`)
-
-// owners returns the processes in the output of ss, by their ids on this machine.
-func owners(sockets string) (pids []int) {
-	for _, match := range socketOwner.FindAllStringSubmatch(sockets, -1) {
-		pid, _ := strconv.Atoi(match[1]) // The pattern admits only digits.
-		pids = append(pids, pid)
-	}
-	slices.Sort(pids)
-	return slices.Compact(pids)
-}
-
-// processes returns those that listen on the node's port.
-func (n *node) processes() []int {
-	pids := owners(n.namespace().run("ss", "-Htnpl", "sport", n.port))
-	if len(pids) == 0 {
-		n.t.Fatalf("%s does not run", n.name)
-	}
-	return pids
-}
-
-// connectionsTo returns the local addresses of the connections that the node has opened to another.
-func (n *node) connectionsTo(other *node) (addresses []string) {
-	const localColumn = 2
-	own := n.processes()
-	for line := range strings.Lines(n.namespace().run("ss", "-Htnp", "state", "established", "dst", other.address())) {
-		if slices.ContainsFunc(owners(line), func(pid int) bool { return slices.Contains(own, pid) }) {
-			addresses = append(addresses, strings.Fields(line)[localColumn])
-		}
-	}
-	return addresses
 }
 
 // keepLog appends the output of a docker command to the test's artifact of that name.

@@ -13,6 +13,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"valkey/testenv/traffic"
 )
 
 // The defaults are those of `make dist-test`. `make bench-faults` raises them; docs/bench.md has the method.
@@ -43,7 +45,7 @@ type trial struct {
 
 func needTrialTools(t *testing.T) {
 	t.Helper()
-	needPrograms(t, "nsenter", "nft", "ss", "ip")
+	needPrograms(t, "nft", "ss", "ip")
 	needLibraries(t)
 }
 
@@ -94,26 +96,28 @@ func (d *deployment) run(tr trial) {
 	kinds := drawKinds(d.t, random, tr.faults)
 	d.awaitWhole()
 	apps := startApplications(d.t, d.front.address(), d.front.password, tr.clientTimeout)
-	results := map[string][]outcome{}
+	results := map[string][]traffic.Outcome{}
 	defer printSummary(results)
 	const row = "%3v  %-12s  %-20s  %-27s %v  %-16s  %v\n"
 	fmt.Fprintf(os.Stdout, row, "", "UTC", "fault", "victim", outcomeHeading, "of", "failovers")
 	for i, kind := range kinds {
 		f := d.prepare(kind, random)
 		epoch := d.epoch()
-		apps.check("the preparation of " + kind)
-		lift := f.strike()
+		apps.Check(d.t, "the preparation of "+kind)
+		repair, err := f.strike()
+		noError(d.t, err)
 		began := time.Now()
 		// The fault outlasts the recovery time and the pause, so that its end cannot be what restores service.
-		if err := apps.awaitService(began.Add(tr.recoveryTime), outageMax); err != nil {
+		if err := apps.AwaitService(began.Add(tr.recoveryTime), outageMax); err != nil {
 			d.t.Errorf("while %s lasts, %v", kind, err)
 		}
-		lift()
+		noError(d.t, repair())
 		d.awaitWhole()
-		o, slowest := apps.check(kind)
+		o := apps.Check(d.t, kind)
 		results[kind] = append(results[kind], o)
-		fmt.Fprintf(os.Stdout, row, i+1, began.UTC().Format("15:04:05.000"), kind, f.victim, o, slowest, d.epoch()-epoch)
-		if *timed && o.pause > tr.pauseMax(kind) {
+		fmt.Fprintf(os.Stdout, row, i+1, began.UTC().Format("15:04:05.000"), kind, f.victim, columns(o), o.Client,
+			d.epoch()-epoch)
+		if *timed && o.Pause > tr.pauseMax(kind) {
 			d.t.Errorf("the pause is over %v", tr.pauseMax(kind))
 		}
 	}
@@ -127,9 +131,9 @@ func (tr trial) pauseMax(kind string) time.Duration {
 }
 
 // printSummary adds up the outcomes of each kind, and of all.
-func printSummary(results map[string][]outcome) {
+func printSummary(results map[string][]traffic.Outcome) {
 	fmt.Fprintf(os.Stdout, "\n%-26s times %s     median\n", "", outcomeHeading)
-	var all []outcome
+	var all []traffic.Outcome
 	for _, kind := range slices.Sorted(maps.Keys(results)) {
 		printSum(kind, results[kind])
 		all = append(all, results[kind]...)
@@ -139,12 +143,11 @@ func printSummary(results map[string][]outcome) {
 	}
 }
 
-func printSum(name string, outcomes []outcome) {
-	var sum outcome
+func printSum(name string, outcomes []traffic.Outcome) {
+	sum := columns(traffic.Sum(outcomes...))
 	var pauses []time.Duration
 	for _, o := range outcomes {
-		sum.add(o)
-		pauses = append(pauses, o.pause)
+		pauses = append(pauses, o.Pause)
 	}
 	slices.Sort(pauses)
 	fmt.Fprintf(os.Stdout, "%-26s %5d %v %7d ms\n", name, len(outcomes), sum, pauses[len(pauses)/2].Milliseconds())

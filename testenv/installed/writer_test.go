@@ -3,10 +3,7 @@
 package installed
 
 import (
-	"context"
 	"fmt"
-	"strconv"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -14,28 +11,25 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"valkey/testenv"
+	"valkey/testenv/traffic"
 )
 
-// writer is a client that adds one number after another to a set, and remembers those that were acknowledged.
+// writer follows a fleet through changes of its password and address.
 type writer struct {
-	t            *testing.T
-	client       atomic.Pointer[redis.Client]
-	acknowledged sync.Map
-	count        atomic.Int64
-	// longestPause is the longest time between two acknowledgements, in nanoseconds.
-	longestPause atomic.Int64
+	*traffic.Writer
+	t      *testing.T
+	client atomic.Pointer[redis.Client]
 }
-
-const writtenKey = "written"
 
 // startWriter writes until the test ends.
 func startWriter(t *testing.T, client *redis.Client) *writer {
 	t.Helper()
 	w := &writer{t: t}
 	w.use(client)
-	var running sync.WaitGroup
-	running.Go(func() { w.write(t.Context()) })
-	t.Cleanup(running.Wait)
+	w.Writer = traffic.StartWriter("written", 20*time.Millisecond, func(key, value string) error {
+		return w.client.Load().Append(t.Context(), key, value).Err()
+	})
+	t.Cleanup(w.Stop)
 	return w
 }
 
@@ -47,48 +41,21 @@ func (w *writer) use(client *redis.Client) {
 	}
 }
 
-func (w *writer) write(ctx context.Context) {
-	pace := time.NewTicker(20 * time.Millisecond)
-	defer pace.Stop()
-	last := time.Now()
-	for n := 0; ctx.Err() == nil; n++ {
-		<-pace.C
-		if w.client.Load().SAdd(ctx, writtenKey, n).Err() == nil {
-			w.acknowledged.Store(strconv.Itoa(n), true)
-			w.longestPause.Store(max(w.longestPause.Load(), int64(time.Since(last))))
-			last = time.Now()
-			w.count.Add(1)
-		}
-	}
-}
-
 // check waits for more writes to succeed, and then checks that all acknowledged writes are present.
 func (w *writer) check(after string) {
 	w.t.Helper()
-	before := w.count.Load()
+	before := len(w.Acked())
 	testenv.Eventually(w.t, 2*time.Minute, "writes succeed after "+after, func() bool {
-		return w.count.Load() > before+20
+		return len(w.Acked()) > before+20
 	})
-	var want []string
-	for n := range w.acknowledged.Range {
-		want = append(want, n.(string))
-	}
-	var stored map[string]struct{}
-	testenv.Eventually(w.t, time.Minute, "the set is read after "+after, func() bool {
-		var err error
-		stored, err = w.client.Load().SMembersMap(w.t.Context(), writtenKey).Result()
+	testenv.Eventually(w.t, time.Minute, "the writes are read after "+after, func() bool {
+		lost, err := w.Lost(func(key string) (string, error) { return w.client.Load().Get(w.t.Context(), key).Result() })
+		if lost > 0 {
+			testenv.Lost(w.t, "after %s, %d of %d acknowledged writes are missing", after, lost, len(w.Acked()))
+			w.t.FailNow()
+		}
 		return err == nil
 	})
-	lost := 0
-	for _, n := range want {
-		if _, ok := stored[n]; !ok {
-			lost++
-		}
-	}
-	if lost > 0 {
-		w.t.Fatalf("after %s, %d of %d acknowledged writes are lost", after, lost, len(want))
-	}
-	w.t.Logf("after %s, all %d acknowledged writes are there", after, len(want))
 }
 
 // askOnce sends a command on a connection of its own, and returns the reply or the error as text.

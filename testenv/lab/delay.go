@@ -1,15 +1,13 @@
-//go:build dist
-
-package installed
+package lab
 
 import (
 	"errors"
+	"fmt"
 	"math/rand/v2"
 	"net/netip"
 	"os"
-	"runtime"
+	"os/exec"
 	"sync"
-	"testing"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -33,37 +31,46 @@ type packet struct {
 	due   time.Time
 }
 
-// delayPackets delays all traffic between the machines of nodes, on open connections too. Not every kernel has netem,
-// so their routes lead through this process.
-func delayPackets(t *testing.T, nodes []*node) (lift func()) {
-	t.Helper()
+// Delay slows all traffic between the hosts, on open connections too. Not every kernel has netem, so their routes lead
+// through this process.
+func Delay(hosts []*Host) (repair Repair, err error) {
 	all := tunnels{}
-	for _, n := range nodes {
-		all[netip.MustParseAddr(n.ip)] = n.namespace().openTunnel()
+	for _, h := range hosts {
+		if all[h.IP], err = h.addTunnel(); err != nil {
+			return nil, errors.Join(err, all.close())
+		}
 	}
-	var running sync.WaitGroup
+	var running sync.WaitGroup // The goroutines end when the tunnels are closed.
 	for _, tunnel := range all {
 		packets := make(chan packet, delayedPacketsMax)
 		running.Go(func() { collect(tunnel, packets) })
 		running.Go(func() { all.deliver(packets) })
 	}
-	route := func(verb string) {
-		for _, n := range nodes {
-			for _, other := range without(nodes, n) {
-				n.namespace().run("ip", "route", verb, other.ip, "dev", tunnelName, "src", n.ip)
+	repair = func() error {
+		defer running.Wait()
+		return errors.Join(route("delete", hosts), all.close())
+	}
+	return repair, route("add", hosts)
+}
+
+// route adds or deletes the routes through the tunnels.
+func route(verb string, hosts []*Host) error {
+	return Each(hosts, func(h *Host) error {
+		var commands []string
+		for _, other := range hosts {
+			if other != h {
+				commands = append(commands, fmt.Sprintf("route %s %v dev %s src %v", verb, other.IP, tunnelName, h.IP))
 			}
 		}
+		return configureLinks(h.namespace.Load(), commands...)
+	})
+}
+
+func (all tunnels) close() (err error) {
+	for _, tunnel := range all {
+		err = errors.Join(err, tunnel.Close())
 	}
-	route("add")
-	return func() {
-		route("delete")
-		for _, tunnel := range all {
-			if err := tunnel.Close(); err != nil {
-				t.Error(err)
-			}
-		}
-		running.Wait()
-	}
+	return err
 }
 
 // collect reads a machine's packets until its tunnel is closed.
@@ -90,33 +97,21 @@ func (all tunnels) deliver(packets <-chan packet) {
 	}
 }
 
-// openTunnel makes a device that lasts until its file is closed.
-func (ns namespace) openTunnel() (tunnel *os.File) {
-	var err error
-	var opening sync.WaitGroup
-	opening.Go(func() {
-		runtime.LockOSThread() // The thread enters the namespace, and ends with this goroutine.
-		tunnel, err = enterAndOpenTunnel(ns.path)
+// addTunnel makes a device that lasts until its file is closed.
+func (h *Host) addTunnel() (tunnel *os.File, err error) {
+	err = within(h.namespace.Load(), func() error {
+		tunnel, err = openTunnel()
+		return err
 	})
-	opening.Wait()
 	if err != nil {
-		ns.t.Fatal(err)
+		return nil, err
 	}
 	// While the routes change, a packet may come by another device than its answer takes.
-	ns.run("sh", "-c", "echo 0 | tee /proc/sys/net/ipv4/conf/*/rp_filter")
-	ns.run("ip", "link", "set", tunnelName, "up")
-	return tunnel
+	_, err = h.Output(exec.Command("sh", "-c", "echo 0 | tee /proc/sys/net/ipv4/conf/*/rp_filter"))
+	return tunnel, errors.Join(err, configureLinks(h.namespace.Load(), "link set "+tunnelName+" up"))
 }
 
-func enterAndOpenTunnel(path string) (*os.File, error) {
-	network, err := os.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	defer network.Close()
-	if err := unix.Setns(int(network.Fd()), unix.CLONE_NEWNET); err != nil {
-		return nil, err
-	}
+func openTunnel() (*os.File, error) {
 	request, err := unix.NewIfreq(tunnelName)
 	if err != nil {
 		return nil, err
