@@ -7,8 +7,11 @@ import (
 	"strings"
 )
 
+// onTheWire spares what a host sends to itself, which a fault of its link does not touch.
+const onTheWire = "iif != lo "
+
 // Drop silently discards every packet from the hosts in from to the hosts in to, until Heal.
-func Drop(from, to []*Host) error { return drop(from, to, "") }
+func Drop(from, to []*Host) error { return drop(from, to, onTheWire) }
 
 // DropCalls is like Drop, but only for packets to port. Connections in the other direction still work.
 func DropCalls(from, to []*Host, port int) error {
@@ -33,18 +36,18 @@ func DropCallsOfGroup(from, to []*Host, port, gid int) error {
 }
 
 // DropLarge is like Drop, but only for full-sized packets, like a tunnel with a smaller MTU that sends no ICMP.
-func DropLarge(from, to []*Host) error { return drop(from, to, "meta length > 1420") }
+func DropLarge(from, to []*Host) error { return drop(from, to, onTheWire+"meta length > 1420") }
 
 // DropShare is like Drop, but only for a random share of the packets.
 func DropShare(from, to []*Host, percent int) error {
 	// A virtual link would otherwise pass up to 64 KiB as one packet.
 	err := Each(from, func(h *Host) error { return configureLinks(h.namespace.Load(), "link set eth0 gso_max_segs 1") })
-	return errors.Join(err, drop(from, to, fmt.Sprint("numgen random mod 100 < ", percent)))
+	return errors.Join(err, drop(from, to, fmt.Sprint(onTheWire, "numgen random mod 100 < ", percent)))
 }
 
 // Unplug takes the host off the network until Heal, also for peers that are no hosts.
 func (h *Host) Unplug() error {
-	h.drops = append(h.drops, "iif != lo drop;")
+	h.drops = append(h.drops, onTheWire+"drop;")
 	h.outgoingDrops = append(h.outgoingDrops, "oif != lo drop;")
 	return h.filter()
 }
