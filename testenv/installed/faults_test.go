@@ -14,11 +14,11 @@ import (
 	"valkey/testenv/lab"
 )
 
-// faultKinds are named by an action and its target.
+// faultKinds are named by an action and its target. The primary's come first, so that the shortest trial has them.
 var faultKinds = []string{
-	"kill-primary", "kill-replica", "kill-leader",
-	"freeze-primary", "freeze-replica", "freeze-leader",
-	"cut-primary", "cut-replica", "cut-leader",
+	"kill-primary", "freeze-primary", "cut-primary",
+	"kill-replica", "freeze-replica", "cut-replica",
+	"kill-leader", "freeze-leader", "cut-leader",
 	"drop-front", "drop-stream", "drop-heartbeats", "drop-leader-primary", "drop-leader-replica", "drop-leader-sentinel",
 }
 

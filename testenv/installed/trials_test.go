@@ -14,16 +14,17 @@ import (
 	"testing"
 	"time"
 
+	"valkey/testenv/lab"
 	"valkey/testenv/traffic"
 )
 
 // The defaults are those of `make dist-test`. `make bench-faults` raises them; docs/bench.md has the method.
 var (
-	faultCount      = flag.Int("faults", 10, "number of faults under clients at their defaults")
+	faultCount      = flag.Int("faults", len(faultKinds), "number of faults under clients at their defaults")
 	quickFaultCount = flag.Int("quick-faults", 3, "number of faults with a recovery time of 800 ms")
 	kindPattern     = flag.String("kinds", "", "regular expression for the kinds of fault, such as 'kill|drop-front'")
 	seed            = flag.Uint64("seed", 1, "seed for the order of the faults")
-	timed           = flag.Bool("timed", false, "fail on a pause that is too long, which needs an idle machine")
+	timed           = flag.Bool("timed", false, "hold a kill to its shorter pause, which needs an idle machine")
 	control         = flag.Bool("control", false, "give the role only strict mode and a front port, which should fail")
 )
 
@@ -75,7 +76,7 @@ func TestRoleUnderQuickFaults(t *testing.T) {
 	})
 }
 
-// drawKinds returns count kinds in random order. None comes again before all have had their turn.
+// drawKinds returns count kinds: each once, in the order of their list, and then in shuffled rounds.
 func drawKinds(t *testing.T, random *rand.Rand, count int) (drawn []string) {
 	t.Helper()
 	pattern := regexp.MustCompile(*kindPattern)
@@ -83,6 +84,7 @@ func drawKinds(t *testing.T, random *rand.Rand, count int) (drawn []string) {
 	if len(kinds) == 0 {
 		t.Fatalf("-kinds matches none of %v", faultKinds)
 	}
+	drawn = slices.Clone(kinds)
 	for len(drawn) < count {
 		for _, i := range random.Perm(len(kinds)) {
 			drawn = append(drawn, kinds[i])
@@ -103,6 +105,7 @@ func (d *deployment) run(tr trial) {
 	for i, kind := range kinds {
 		f := d.prepare(kind, random)
 		epoch := d.epoch()
+		stopWatchdog := lab.WatchForStalls()
 		apps.Check(d.t, "the preparation of "+kind)
 		repair, err := f.strike()
 		noError(d.t, err)
@@ -117,14 +120,18 @@ func (d *deployment) run(tr trial) {
 		results[kind] = append(results[kind], o)
 		fmt.Fprintf(os.Stdout, row, i+1, began.UTC().Format("15:04:05.000"), kind, f.victim, columns(o), o.Client,
 			d.epoch()-epoch)
-		if *timed && o.Pause > tr.pauseMax(kind) {
-			d.t.Errorf("the pause is over %v", tr.pauseMax(kind))
+		switch stall := stopWatchdog(); {
+		case o.Pause <= tr.pauseMax(kind):
+		case stall > lab.StallMax:
+			fmt.Fprintf(os.Stdout, "!!! SKIPPED the pause of %s, since this machine stalled for %v\n", kind, stall)
+		default:
+			d.t.Errorf("the pause of %s is over %v", kind, tr.pauseMax(kind))
 		}
 	}
 }
 
 func (tr trial) pauseMax(kind string) time.Duration {
-	if strings.HasPrefix(kind, "kill-") {
+	if *timed && strings.HasPrefix(kind, "kill-") {
 		return tr.crashPause
 	}
 	return tr.recoveryTime

@@ -7,6 +7,9 @@ import (
 	"valkey/testenv"
 )
 
+// StallMax is the longest stall that leaves the measure of a pause meaningful.
+const StallMax = 100 * time.Millisecond
+
 // WatchForStalls measures how late this machine wakes a sleeper. A pause that coincides with a long stall says nothing
 // about the programs. stop must be called once, and returns the longest stall.
 func WatchForStalls() (stop func() time.Duration) {
