@@ -5,19 +5,25 @@
 // The lists are the .txt files in this folder. A mutant has four parts: a description, the file, the original text (-)
 // with its replacement (+), and the test. The original text must occur exactly once, so that a change to that code is
 // noticed. Run it by `make mutants`. To run only some mutants, pass part of a description, or the name of one of the
-// simulation's checks.
+// simulation's checks. With -part it runs a share, and some more whose files have changed since the last release.
 package main
 
 import (
 	"encoding/json"
 	"errors"
+	"flag"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"time"
+
+	"valkey/testenv/part"
 )
 
 const (
@@ -35,15 +41,23 @@ type mutant struct {
 }
 
 func main() {
-	only := strings.Join(os.Args[1:], " ")
-	if err := run(only); err != nil {
+	var s selection
+	flag.Var(&s.share, "part", part.Usage)
+	flag.Uint64Var(&s.seed, "seed", 1, "with -part: chooses among the mutants of changed files, if they are too many")
+	flag.Parse()
+	s.only = strings.Join(flag.Args(), " ")
+	var err error
+	if s.changed, err = changedFiles(); err != nil {
+		fmt.Println("mutants: no file counts as changed, because git cannot tell:", err)
+	}
+	if err := run(s); err != nil {
 		fmt.Fprintln(os.Stderr, "mutants:", err)
 		os.Exit(1)
 	}
 }
 
-// readLists returns the text of each mutant.
-func readLists() (blocks []string, err error) {
+// readLists returns every mutant.
+func readLists() (all []mutant, err error) {
 	files, _ := filepath.Glob(lists) // the pattern is well formed
 	if len(files) == 0 {
 		return nil, fmt.Errorf("no file matches %s: run it at the root of the repository", lists)
@@ -53,39 +67,45 @@ func readLists() (blocks []string, err error) {
 		if err != nil {
 			return nil, err
 		}
-		blocks = append(blocks, strings.Split(strings.TrimSpace(string(text)), "\n\n")...)
+		for block := range strings.SplitSeq(strings.TrimSpace(string(text)), "\n\n") {
+			m, err := parse(block)
+			if err != nil {
+				return nil, err
+			}
+			all = append(all, m)
+		}
 	}
-	return blocks, nil
+	return all, nil
 }
 
-func run(only string) error {
-	blocks, err := readLists()
+func run(s selection) error {
+	all, err := readLists()
 	if err != nil {
 		return err
 	}
-	dir, err := os.MkdirTemp("", "mutants")
-	if err != nil {
-		return err
+	chosen := s.choose(os.Stdout, all)
+	if len(chosen) == 0 {
+		return errors.New("none is selected")
 	}
-	defer os.RemoveAll(dir) //nolint:errcheck // a temporary folder that stays does no harm
-	bad := 0
-	for _, block := range blocks {
-		m, err := parse(block)
-		if err != nil {
-			return err
-		}
-		if !strings.Contains(m.what, only) && m.check() != only {
-			continue
-		}
-		began, verdict := time.Now(), "caught"
-		if err := m.try(dir); err != nil {
-			bad++
-			verdict = err.Error()
-		}
-		fmt.Printf("%-70s %5.1fs  %s\n", m.what, time.Since(began).Seconds(), verdict)
+	var bad atomic.Int64
+	var running sync.WaitGroup
+	// Linking and simulating take most of a mutant's time, and use one core.
+	cores := make(chan struct{}, runtime.GOMAXPROCS(0))
+	for _, m := range chosen {
+		cores <- struct{}{}
+		running.Go(func() {
+			defer func() { <-cores }()
+			began, verdict := time.Now(), "caught"
+			if err := m.try(); err != nil {
+				bad.Add(1)
+				verdict = err.Error()
+			}
+			fmt.Printf("%-70s %5.1fs  %s\n", m.what, time.Since(began).Seconds(), verdict)
+		})
 	}
-	if bad > 0 {
-		return fmt.Errorf("%d not caught", bad)
+	running.Wait()
+	if bad.Load() > 0 {
+		return fmt.Errorf("%d not caught", bad.Load())
 	}
 	return nil
 }
@@ -112,8 +132,11 @@ func parse(block string) (m mutant, err error) {
 }
 
 // check returns the name of the simulation check that must catch the mutant, or "" if any failure will do.
-func (m *mutant) check() string {
-	if i := slices.Index(m.test, "-only"); i >= 0 && i+1 < len(m.test) {
+func (m *mutant) check() string { return m.option("-only") }
+
+// option returns the value of one of the test's flags, or "".
+func (m *mutant) option(name string) string {
+	if i := slices.Index(m.test, name); i >= 0 && i+1 < len(m.test) {
 		return m.test[i+1]
 	}
 	return ""
@@ -133,11 +156,16 @@ func (m *mutant) apply() ([]byte, error) {
 }
 
 // try runs the test on the broken code. An error says why the mutant is not caught.
-func (m *mutant) try(dir string) error {
+func (m *mutant) try() error {
 	source, err := m.apply()
 	if err != nil {
 		return err
 	}
+	dir, err := os.MkdirTemp("", "mutant")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir) //nolint:errcheck // a temporary folder that stays does no harm
 	broken, overlay := filepath.Join(dir, "broken.go"), filepath.Join(dir, "overlay.json")
 	if err := os.WriteFile(broken, source, 0o600); err != nil {
 		return err
@@ -157,7 +185,10 @@ func (m *mutant) try(dir string) error {
 	if err != nil {
 		return err
 	}
-	test := exec.Command("go", append([]string{"test", "-count=1", "-vet=off"}, m.test...)...)
+	test := exec.Command("go", append([]string{"test", "-count=1", "-vet=off", "-failfast"}, m.test...)...)
+	if i := slices.Index(test.Args, "-tags"); i >= 0 {
+		test.Args[i+1] += ",netgo,osusergo" // Without the Makefile's tags, all that imports net is compiled again.
+	}
 	// Pass the overlay in the environment, so that the programs which a test builds have the fault too.
 	test.Env = append(os.Environ(), "GOFLAGS="+strings.TrimSpace(string(flags))+" -pgo=off -overlay="+overlay)
 	if strings.HasPrefix(m.file, cgoPackage) {
