@@ -16,6 +16,7 @@ FUZZTIME  ?= 20000x
 SKIPS     ?=
 LOGS      ?=
 SHORT     ?=
+PART      ?=
 SEEDS     ?= 200
 SEED      ?= 1
 FAULTS    ?=
@@ -58,6 +59,14 @@ PROGRESS = 2>&1 | { n=0; while IFS= read -r line; do case $$line in \
 
 # One more than the cores, because many tests wait.
 PACKAGES_AT_ONCE := $(shell echo $$(($$(nproc) + 1)))
+# A fleet mostly waits, but too many on one core stall each other into failovers.
+FLEETS_AT_ONCE   := $(shell cores=$$(nproc); echo $$((cores < 4 ? 3 * cores : 12)))
+
+# PART=k/n runs the k-th of n shares of a tier. $(call pick,WHAT) keeps that share of its input's lines, and reports the rest.
+pick = go run ./testenv/part/pick -part '$(PART)' -what '$(1)'
+# $(call pick_tests,TAG,PACKAGES) sets the shell's variable run to a pattern for that share of the tests that RUN matches.
+pick_tests = run=$(if $(PART),"^($$(go test -vet=off -pgo=off -tags $(TAGS),$(1) -list '$(RUN)' $(2) | \
+	grep -E '^(Test|Fuzz|Example)' | LC_ALL=C sort -u | $(call pick,$(1) tests) | paste -sd '|'))\$$",'$(RUN)')
 
 # $(call tests,TIER) is `go test`, and names the tests that skipped. With SKIPS=listed, an unlisted skip fails.
 # With LOGS=<folder>, failed tests leave the logs of their processes there, and no result comes from the cache.
@@ -68,6 +77,7 @@ tests = go run ./tools/testreport -tier $(1) $(if $(filter listed,$(SKIPS)),-str
 # SHORT=1 narrows the tiers of invariants and races to what CI has time for: the two planes, without the tools that
 # drive them, and without the tests that take longest under the race detector. It leaves LONG_E2E out of e2e, too.
 CHECKED    := $(if $(SHORT),./frontend/... ./internal/... ./quorum/... ./sentinel/... ./server/... ./store/... ./testenv/sim,./...)
+TESTED     := go list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' -tags $(TAGS),invariants $(CHECKED)
 LONG_RACES := $(if $(SHORT),|SameData|LoopAllocatesNothing|CopyOfTablesStandsAlone|TheAdvisedRulesRestoreEveryUser|Scripts)
 LONG_E2E   := InstallFromGit|ResidentMemory|FleetGrowsToThreeShardsAndBack
 
@@ -75,7 +85,8 @@ LONG_E2E   := InstallFromGit|ResidentMemory|FleetGrowsToThreeShardsAndBack
 SEQUENTIAL := go run ./tools/sequential; go list ./testenv/sim ./testenv/mutants ./tools/tidy
 # Long tests without goroutines, in packages that have others.
 SEQUENTIAL_TESTS := Sim|SimForming|SlowDisks|FairDraws|DeclarationsAreHonest|ReplaySurvivesEverything|FirstWriteOfASnapshot|HugeValuesInOrder
-CONCURRENT  = $$(CGO_ENABLED=1 go list $(CHECKED) | grep -vxFf <($(SEQUENTIAL)))
+CONCURRENT  = $(TESTED) | grep -vxFf <($(SEQUENTIAL))
+END_TO_END := ./testenv/ha ./testenv/e2e ./testenv/monitoring
 SLOTTED    := ./store/... ./server/engine/... ./server/commands/... ./server/snapshot
 
 # The compiler and the linter spend much of their time collecting. The tests keep the default, which the programs are tuned for.
@@ -162,14 +173,16 @@ race: test-race ## the same as test-race
 test-race: ## the tests under the race detector
 	@# Left out: what runs in one goroutine, and so has nothing to race.
 	@# By default each program would sleep for a second before it exits.
-	CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(call tests,race) -race -skip '^Test($(SEQUENTIAL_TESTS)$(LONG_RACES))$$' $(CONCURRENT)
+	packages=$$(CGO_ENABLED=1 $(CONCURRENT) | $(call pick,packages under the race detector)); \
+	CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(call tests,race) -race -skip '^Test($(SEQUENTIAL_TESTS)$(LONG_RACES))$$' $$packages
 
 .PHONY: test-invariants invariants
 invariants: test-invariants ## the same as test-invariants
 test-invariants: ## the tests with assertions that are real, in shuffled order
 	@# cgo adds the host of modules, whose tests mostly wait, to the same run.
+	packages=$$($(if $(filter yes,$(MODHOST)),CGO_ENABLED=1) $(TESTED) | $(call pick,packages with invariants)); \
 	$(if $(filter yes,$(MODHOST)),$(call with_cgo,$(call tests,invariants)),$(call tests,invariants)) \
-		-tags $(TAGS),invariants -shuffle=on $(CHECKED)
+		-tags $(TAGS),invariants -shuffle=on $$packages
 
 .PHONY: test-slots
 test-slots: ## the tests of store and engine with a hash table for each slot, as in a cluster
@@ -188,7 +201,7 @@ rewrite: ## rewrite the recorded outputs of PKG=./path, then show what changed
 
 .PHONY: fuzz
 fuzz: ## every fuzz target, FUZZTIME each (runs, as 20000x, or a time)
-	@tools/fuzz '$(FUZZTIME)'
+	@tools/fuzz '$(FUZZTIME)' '$(PART)'
 
 SIMULATE    := go test -vet=off -tags $(TAGS),invariants -count=1 -timeout 0
 SIMULATIONS := sim-fleets sim-operated sim-kept sim-raft sim-cluster
@@ -213,23 +226,25 @@ sim-cluster:
 
 .PHONY: mutants
 mutants: ## break the code on purpose, and want a test to fail for each (ARGS="part of a description")
-	go run ./testenv/mutants $(ARGS)
+	go run ./testenv/mutants -part '$(PART)' -seed $(SEED) $(ARGS)
 
 .PHONY: e2e
 e2e: LOGS := $(or $(LOGS),.logs)
 e2e: build ## real processes on loopback
-	VALKEY_BIN=$(abspath bin) $(call tests,e2e) -tags $(TAGS),e2e -count=1 -timeout 20m -parallel 8 \
-		$(if $(SHORT),-skip '^Test($(LONG_E2E))$$') ./testenv/ha ./testenv/e2e ./testenv/monitoring
+	export VALKEY_BIN=$(abspath bin); $(call pick_tests,e2e,$(END_TO_END)); \
+	$(call tests,e2e) -tags $(TAGS),e2e -count=1 -timeout 20m -p 2 -parallel $(FLEETS_AT_ONCE) -run "$$run" \
+		$(if $(SHORT),-skip '^Test($(LONG_E2E))$$') $(END_TO_END)
 
 .PHONY: runbooks
 runbooks: LOGS := $(or $(LOGS),.logs)
 runbooks: $(if $(FOLDER),,build) ## the recipes of docs/ on fleets and a strict cluster (ONLY=flushall-on-cluster FOLDER=<programs>); needs root
 	RUNBOOKS='$(ONLY)' VALKEY_BIN=$(abspath $(or $(FOLDER),bin)) $(call tests,runbooks) -tags $(TAGS),e2e -count=1 \
-		-timeout 60m -parallel 6 ./testenv/runbooks
+		-timeout 60m -parallel $(FLEETS_AT_ONCE) ./testenv/runbooks
 
 .PHONY: dist-test
 dist-test: packages image ## packages and image as users install them (RUN=Image: some); needs root, Docker and debootstrap
-	$(call tests,dist) -tags $(TAGS),dist -count=1 -timeout 150m -run '$(RUN)' ./testenv/installed
+	$(call pick_tests,dist,./testenv/installed); \
+	$(call tests,dist) -tags $(TAGS),dist -count=1 -timeout 150m -run "$$run" ./testenv/installed
 
 .PHONY: compat
 compat: ## beside a real Valkey (VALKEY=<its folder>) and Redis: replies, links, files; REWRITE=1 records replies
@@ -281,7 +296,7 @@ chaos: $(if $(VALKEY),,build) ## a fleet of containers under faults, its history
 partition-demo: build ## cut a primary off with its clients: async mode loses writes, strict mode none; needs root and Docker
 	@$(CHAOS) -demo $(ARGS)
 
-CROSSED = -seed $(SEED) -only '$(ONLY)' -bin '$(or $(FOLDER),bin)' -from '$(FROM)' -valkey '$(VALKEY)' $(if $(LOGS),-dir '$(LOGS)/$@')
+CROSSED = -seed $(SEED) -part '$(PART)' -only '$(ONLY)' -bin '$(or $(FOLDER),bin)' -from '$(FROM)' -valkey '$(VALKEY)' $(if $(LOGS),-dir '$(LOGS)/$@')
 
 .PHONY: breakages comparison crossings crossings-short last-release
 last-release: ## build the last release from the history into bin/last-release, for FROM=
@@ -292,7 +307,7 @@ comparison: $(if $(FOLDER),,build) ## the same trials on ours, VALKEY=<folder> a
 	@go run ./testenv/crossings -compare $(CROSSED) $(ARGS)
 breakages: $(if $(FOLDER),,build) ## break a fleet, ask its checks, kill the primary or a machine, and compare (TRIALS=200 SEED=1 ONLY=tls BREAK=link-cut LOSE=machine-1 ROUND=7); needs root
 	@go run ./testenv/crossings $(CROSSED) -breakages $(or $(TRIALS),200) -break '$(BREAK)' -lose '$(LOSE)' \
-		-round $(or $(ROUND),0) -parallel 8 $(ARGS)
+		-round $(or $(ROUND),0) -parallel $(FLEETS_AT_ONCE) $(ARGS)
 crossings-short: $(if $(FOLDER),,build) ## the fixed list of crossings that CI runs; needs root
 	@go run ./testenv/crossings -trials testenv/crossings/ci.txt -parallel 3 -bin '$(or $(FOLDER),bin)' \
 		$(if $(LOGS),-dir '$(LOGS)/crossings') $(ARGS)
