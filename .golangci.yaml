@@ -3,7 +3,6 @@
 version: "2"
 
 run:
-  timeout: 15m
   # The last two are the Makefile's, so that lint shares the build cache. `make lint` checks image in a second run.
   build-tags: [compat, dist, e2e, netgo, osusergo]
 

@@ -90,7 +90,7 @@ END_TO_END := ./testenv/ha ./testenv/e2e ./testenv/monitoring
 SLOTTED    := ./store/... ./server/engine/... ./server/commands/... ./server/snapshot
 
 # The compiler and the linter spend much of their time collecting. The tests keep the default, which the programs are tuned for.
-build lint precompile: export GOGC := 400
+build lint check-files: export GOGC := 400
 
 .PHONY: help
 help: ## list the targets
@@ -149,7 +149,7 @@ lint: ## golangci-lint, which includes go vet, and the repository's manners
 	@# cgo's cached output names its source by the full path, which linters open. The flag keeps each clone's apart.
 	$(call hosted,CGO_CPPFLAGS='"-I$(CURDIR)"' $(call with_cgo,$(LINTER)) run $(HOSTED))
 	$(LINTER) run --build-tags image ./cmd/valkey-server ./cmd/internal/program
-	go test -vet=off ./tools/tidy
+	go test -vet=off -timeout 0 ./tools/tidy
 
 .PHONY: vulnerabilities
 vulnerabilities: ## govulncheck: known vulnerabilities in code that the programs call (VULNDB=<URL of the database>, or off)
@@ -188,11 +188,6 @@ test-invariants: ## the tests with assertions that are real, in shuffled order
 test-slots: ## the tests of store and engine with a hash table for each slot, as in a cluster
 	@# Left out: three scripts that show the order of keys, and a test that would count the tables as buffers.
 	$(call tests,slots) -tags $(TAGS),slots -skip 'TestScripts/^(scan|held|tracking)$$|TestScratchBuffersShrink' $(SLOTTED)
-
-.PHONY: precompile
-precompile: ## fill the build cache for test-invariants and test-race
-	CGO_ENABLED=1 go list -pgo=off -export -test -tags $(TAGS),invariants $(CHECKED) >/dev/null
-	CGO_ENABLED=1 go list -pgo=off -export -test -race $(CONCURRENT) >/dev/null
 
 .PHONY: rewrite
 rewrite: ## rewrite the recorded outputs of PKG=./path, then show what changed
@@ -344,7 +339,7 @@ cover: ## coverage by package
 .PHONY: ci ci-full
 ci: ## what continuous integration runs on every change
 	.ci/run
-ci-full: ## that, and the tiers that take hours, with new seeds (START=<tier> continues a run, STOP=<tier> ends it early, SEED= repeats one)
+ci-full: ## that, and the tiers that take hours, with new seeds (TIERS=a,b runs only those, SEED= repeats a run, PART=1/1 leaves nothing out)
 	.ci/run full
 
 .PHONY: clean

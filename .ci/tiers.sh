@@ -1,54 +1,56 @@
 # shellcheck shell=bash
-# How .ci/run selects, runs and reports its tiers. $LOGS has each tier's output in NAME.log and its result in
-# NAME.result, so that a run that is continued reports the earlier tiers too.
+# How .ci/run runs and reports its tiers. $LOGS has each tier's output in NAME.log and its result in NAME.result.
 
-commit=$(dist/version commit)
-tiers=()
-declare -A commands positions prerequisites
+tiers=()   # the plan, without the prerequisites
+started=() # the tiers and prerequisites that this run has reached
+declare -A manners needs commands
 
-tier() { # tier NAME COMMAND...: adds a tier to the plan
-	positions[$1]=${#tiers[@]}
-	tiers+=("$1")
-	printf -v "commands[$1]" '%q ' "${@:2}"
+# Each of these takes NAME NEEDS COMMAND..., where NEEDS lists prerequisites.
+tier() { define tier "$@"; }
+background() { define background "$@"; }     # uses the CPU that later tiers leave idle, so it must ignore the clock
+alone() { define alone "$@"; }               # waits for those, because it judges by the clock
+prerequisite() { define prerequisite "$@"; } # runs once, before the first tier that needs it
+
+define() {
+	manners[$2]=$1
+	needs[$2]=$3
+	printf -v "commands[$2]" '%q ' "${@:4}"
+	[ "$1" = prerequisite ] || tiers+=("$2")
 }
 
-prerequisite() { # prerequisite NAME COMMAND...: adds a tier that the later ones need, and that START does not pass over
-	tier "$@"
-	prerequisites[$1]=true
-}
+among() { [[ " ${*:2} " = *" $1 "* ]]; }                             # among WORD WORDS...
+record() { printf '%-22s %-22s %6d s\n' "$@" >"$LOGS/$1.result"; }   # record NAME RESULT SECONDS
+succeeded() { grep -qE '^\S+ +(passed|SKIPPED)' "$LOGS/$1.result"; } # succeeded NAME
 
-select_tiers() { # select_tiers START STOP: sets the array selected; an empty name is that end of the plan
-	local start=${1:-${tiers[0]}} stop=${2:-${tiers[-1]}} name
-	for name in "$start" "$stop"; do
-		[ -n "${positions[$name]-}" ] || refuse "no tier is called $name; there are: ${tiers[*]}"
+start() { # start NAME
+	local name=$1 need missing=
+	! among "$name" "${started[@]}" || return 0
+	for need in ${needs[$name]}; do
+		start "$need"
+		succeeded "$need" || missing=${missing:-$need}
 	done
-	[ "${positions[$start]}" -le "${positions[$stop]}" ] || refuse "$stop comes before $start"
-	selected=()
-	for name in "${tiers[@]:0:${positions[$stop]}+1}"; do
-		if [ "${positions[$name]}" -ge "${positions[$start]}" ] || ${prerequisites[$name]-false}; then
-			selected+=("$name")
-		fi
-	done
-}
-
-refuse() { # refuse REASON
-	echo ".ci/run: $1" >&2
-	exit 2
-}
-
-record() { # record NAME RESULT SECONDS
-	printf '%-22s %-18s %6d s  %s\n' "$1" "$2" "$3" "$commit" >"$LOGS/$1.result"
-}
-
-run_tier() { # run_tier NAME: ends the run if the tier fails
-	local name=$1 from=$SECONDS log=$LOGS/$1.log result=passed
-	[ ! -e "$log" ] || mv --backup=numbered "$log" "$log.earlier"
-	echo "=== $name: ${commands[$name]}"
+	started+=("$name")
+	[ ! -e "$LOGS/$name.log" ] || mv --backup=numbered "$LOGS/$name.log" "$LOGS/$name.log.earlier"
+	if [ -n "$missing" ]; then
+		record "$name" "BLOCKED by $missing" 0
+		return
+	fi
 	record "$name" INTERRUPTED 0
-	if ! eval "${commands[$name]}" 2>&1 </dev/null | tee "$log"; then
-		record "$name" FAILED $((SECONDS - from))
-		echo "!!! FAILED $name after $((SECONDS - from)) s; the logs are in $LOGS"
-		exit 1
+	[ "${manners[$name]}" != alone ] || wait
+	if [ "${manners[$name]}" = background ]; then
+		set -m # a process group, so that an interrupted run can end all of it
+		printf '%s\n' "$(execute "$name" chrt --idle 0)" &
+		set +m
+	else
+		execute "$name"
+	fi
+}
+
+execute() { # execute NAME [WRAPPER...]
+	local name=$1 from=$SECONDS log=$LOGS/$1.log result=passed
+	echo "=== $name: ${commands[$name]}"
+	if ! eval "${*:2} ${commands[$name]}" 2>&1 </dev/null | tee "$log"; then
+		result=FAILED
 	elif grep -q '^!!! SKIPPED .*, so nothing was checked' "$log"; then
 		result=SKIPPED
 	elif grep -q '^!!! FLAKY' "$log"; then
@@ -57,15 +59,18 @@ run_tier() { # run_tier NAME: ends the run if the tier fails
 		result="passed, with skips"
 	fi
 	record "$name" "$result" $((SECONDS - from))
-	echo "--- $name took $((SECONDS - from)) s"
+	echo "--- $name $result after $((SECONDS - from)) s"
 }
 
-report_tiers() {
-	local name
-	grep -ahsE '^!!! (FLAKY|SKIPPED|KNOWN)' "$LOGS"/*.log | sort -u || true
-	for name in "${tiers[@]}"; do
-		cat "$LOGS/$name.result" 2>/dev/null || printf '%-22s not run\n' "$name"
-	done
+notices() { # notices PATTERN: prints this run's lines that begin with "!!! PATTERN"
+	(cd "$LOGS" && grep -ahsE "^!!! ($1)" /dev/null "${started[@]/%/.log}" | sort -u) || true
 }
 
-none_failed() { ! grep -qE ' (FAILED|INTERRUPTED) ' "$LOGS"/*.result; }
+# Adds this run's flakes to the file $FLAKES, and counts the most frequent ones in it.
+record_flakes() {
+	mkdir -p "$(dirname "$FLAKES")"
+	notices FLAKY | sed "s/: .*//; s/^!!! FLAKY/$(date -u +%F) $(dist/version commit)/" >>"$FLAKES"
+	[ -s "$FLAKES" ] || return 0
+	echo "=== flakes of all runs, from $FLAKES"
+	cut -d ' ' -f 3- "$FLAKES" | sort | uniq -c | sort -rn | sed -n 1,10p
+}

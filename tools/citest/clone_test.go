@@ -21,9 +21,10 @@ func newClone(t *testing.T) clone {
 	}
 	c.write("README.md", "make test\n")
 	c.write("dist/version", "#!/bin/sh\necho abcd\n")
-	for _, name := range []string{"apt-cache", "apt-get", "chrt", "docker", "go"} {
+	for _, name := range []string{"apt-cache", "apt-get", "docker", "go"} {
 		c.stub(name, "")
 	}
+	c.stub("chrt", `shift 2; exec "$@"`)
 	c.stub("id", "echo 0")
 	c.stub("make", `echo "made $* beside [$VALKEY]"; [ "$1" != "$BROKEN" ]`)
 	// Importing the real modules would take most of a test's time.

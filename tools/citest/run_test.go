@@ -7,26 +7,59 @@ import (
 	"testing"
 )
 
-func TestOrdinaryRunIsAlwaysTheSame(t *testing.T) {
-	newClone(t).run(0, "SEED=7 START=race VALKEY=/opt .ci/run").
-		has("made lint", `made sim SEED=1 beside \[\]`, `crossings +passed +\d+ s`).lacks("made fuzz")
+func TestCommitChoosesTheOrdinaryShares(t *testing.T) {
+	c := newClone(t)
+	first := c.run(0, "VALKEY=/opt .ci/run").
+		has("made lint", `made test beside \[\]`, "made sim SEED=1 ", `made test-race PART=\d/\d`, `crossings +passed +\d+ s`)
+	first.lacks("made fuzz")
+	seed := first.match(`=== SEED=\d+\n`)[0]
+	c.run(0, "TIERS=race .ci/run").has(seed)
+	c.write("dist/version", "#!/bin/sh\necho ef01\n")
+	c.run(0, "TIERS=race .ci/run").lacks(seed)
 }
 
-func TestFullRunContinues(t *testing.T) {
-	const drawn = `=== SEED=(\d+)`
+func TestSeedChoosesTheShares(t *testing.T) {
 	c := newClone(t)
-	failed := c.run(1, "BROKEN=fuzz .ci/run full").has(drawn, "fuzz +FAILED", "mutants +not run")
-	seed := failed.match(drawn)[1]
+	c.run(0, "SEED=7 .ci/run full").has("made fuzz PART=4/4", "made sim SEED=7 ", "made chaos .*SEED=7 ",
+		"made crossings .*FROM=bin/last-release SEED=7 ", "made e2e PART= ", "made test-race PART= ")
+	c.run(0, "SEED=8 TIERS=fuzz .ci/run full").has("made fuzz PART=1/4")
+	c.run(0, "PART=1/1 TIERS=fuzz .ci/run full").has("made fuzz PART=1/1")
+}
 
-	c.run(1, "START=mutants STOP=mutants .ci/run full").has("fuzz +FAILED", "mutants +passed").lacks("made cross")
-	c.run(0, "START=fuzz .ci/run full").has(
-		"made build", "made last-release", "made sim SEED="+seed, "made crossings .*FROM=bin/last-release SEED="+seed,
-		"made chaos .*SEED="+seed, "lint +passed", "fuzz +passed", "dist +passed",
-	).lacks("made lint", ".* not run")
+func TestFailureStopsOnlyWhatNeedsIt(t *testing.T) {
+	c := newClone(t)
+	c.run(1, "BROKEN=test .ci/run").has("test +FAILED", "crossings +passed")
+	c.run(1, "BROKEN=lint TIERS=lint .ci/run").has("lint +FAILED")
+	c.run(1, "BROKEN=last-release .ci/run full").
+		has("comparison +BLOCKED by last-release", "dist +passed").lacks("made comparison")
+	c.run(0, "TIERS=comparison,fuzz .ci/run full").
+		has("made build", "made last-release", "made comparison", "!!! SKIPPED every tier but").lacks("made lint")
 	c.run(0, "cat .logs/lint.log .logs/fuzz.log.earlier").has("made lint", "made fuzz")
+}
 
-	c.run(0, "STOP=lint .ci/run full").has("fuzz +not run").lacks("=== SEED=" + seed + "$")
-	c.run(0, "SEED=7 START=new-seeds STOP=new-seeds .ci/run full").has("made sim SEED=7 ")
+func TestLintRunsBesideTheTests(t *testing.T) {
+	c := newClone(t)
+	// Each end of the pipe waits for the other.
+	c.stub("make", `case $1 in
+		lint) timeout 60 cat pipe ;;
+		test) timeout 60 tee pipe ;;
+		crossings-short) grep passed .logs/lint.result ;;
+	esac`)
+	c.run(0, "mkfifo pipe; TIERS=lint,test,crossings .ci/run")
+}
+
+func TestFlakesAreCountedAcrossRuns(t *testing.T) {
+	c := newClone(t)
+	c.stub("make", `[ "$1" != test ] || echo "!!! FLAKY cli TestOne: process $$ failed"`)
+	c.run(0, ".ci/run").has("test +passed, flaky", " +1 cli TestOne$")
+	c.run(0, "TIERS=race .ci/run").has(" +1 cli TestOne$")
+	c.run(0, ".ci/run").has(" +2 cli TestOne$")
+}
+
+func TestListNamesTheWorkflowsJobs(t *testing.T) {
+	c := newClone(t)
+	c.run(0, ".ci/run --list").has("lint$", "crossings$").lacks("made", "build", "dist")
+	c.run(0, ".ci/run full --list").has("lint$", "dist$")
 }
 
 func TestEveryTierIsATarget(t *testing.T) {
@@ -45,7 +78,7 @@ func TestEveryTierIsATarget(t *testing.T) {
 func TestWrongRequestKeepsTheLogs(t *testing.T) {
 	c := newClone(t)
 	c.write(".logs/lint.log", "")
-	for _, variables := range []string{"START=none", "STOP=none", "START=race STOP=lint", "SEED=x"} {
+	for _, variables := range []string{"TIERS=none", "TIERS=race,none", "TIERS=,", "SEED=x"} {
 		c.run(2, variables+" .ci/run full").has(".ci/run: ")
 	}
 	c.run(0, "test -e .logs/lint.log")
@@ -55,11 +88,11 @@ func TestWhatIsMissingIsNamed(t *testing.T) {
 	c := newClone(t)
 	c.stub("docker", "exit 1")
 	c.stub("apt-cache", `printf '%s | %s | source Packages\n' $2 8.1.1-3 $2 9.1.2+release0.6.0`)
-	c.run(0, "START=dist .ci/run full").has("!!! SKIPPED .* running valkey", "stock +passed, with skips", "dist +SKIPPED")
+	c.run(0, "TIERS=dist .ci/run full").has("!!! SKIPPED .* running valkey", "stock +passed, with skips", "dist +SKIPPED")
 }
 
 func TestNamedValkeyIsUsed(t *testing.T) {
-	const command = "VALKEY=stubs START=compat STOP=compat .ci/run full"
+	const command = "VALKEY=stubs TIERS=compat .ci/run full"
 	c := newClone(t)
 	c.run(1, command).has("stock +FAILED")
 	c.stub("valkey-server", "")
