@@ -39,7 +39,7 @@ start() { # start NAME
 	[ "${manners[$name]}" != alone ] || wait
 	if [ "${manners[$name]}" = background ]; then
 		set -m # a process group, so that an interrupted run can end all of it
-		printf '%s\n' "$(execute "$name" chrt --idle 0)" &
+		(printf '%s\n' "$(execute "$name" chrt --idle 0)") & # The output comes in one piece.
 		set +m
 	else
 		execute "$name"
