@@ -6,6 +6,8 @@ import (
 	"net/netip"
 	"strings"
 	"time"
+
+	"valkey/testenv/shipped"
 )
 
 // Options says what a fleet is made of.
@@ -40,10 +42,11 @@ type Options struct {
 	FrontArguments []string `json:",omitempty"`
 	// CrashAfter is the sentinels' crash-after-milliseconds. Zero leaves that directive out.
 	CrashAfter time.Duration `json:",omitempty"`
-	// RecoverWithin is the sentinels' recover-within-milliseconds. Zero leaves that directive out.
-	RecoverWithin time.Duration `json:",omitempty"`
 	// Place moves a new node to another network, by setting its Addr, Dial and Enter. Nil leaves all nodes on loopback.
 	Place func(*Node) `json:"-"`
+
+	// base has the files to which all other lines are added. It is empty outside tests, and for other programs than ours.
+	base shipped.Files
 }
 
 // access returns the directives that make a node accept only o.User, and log in to other nodes as that user. The
@@ -60,7 +63,11 @@ func (o Options) size() int { return cmp.Or(o.Size, servers) }
 
 // ServerConfig returns the directives that make a server part of a fleet, wherever that runs.
 func (o Options) ServerConfig(server, primary *Node) string {
-	text := "repl-diskless-sync-delay 0\n" + o.access("masteruser", "masterauth")
+	text := o.base.Server
+	if o.Strict {
+		text += o.base.ExactlyOnce
+	}
+	text += "repl-diskless-sync-delay 0\n" + o.access("masteruser", "masterauth") // No fleet waits for more replicas.
 	if o.Shipped {
 		text += "shutdown-on-sigterm failover\n"
 	}
@@ -79,7 +86,7 @@ func (o Options) ServerConfig(server, primary *Node) string {
 
 // SentinelConfig returns the directives that make a sentinel part of a fleet.
 func (o Options) SentinelConfig(primary *Node) string {
-	text := o.Watch(Name, primary) + o.access("sentinel sentinel-user", "sentinel sentinel-pass")
+	text := o.base.Sentinel + o.Watch(Name, primary) + o.access("sentinel sentinel-user", "sentinel sentinel-pass")
 	if o.Shipped {
 		text += "sentinel close-when-isolated yes\n"
 	}
@@ -89,9 +96,6 @@ func (o Options) SentinelConfig(primary *Node) string {
 // Watch returns all of a sentinel's directives that concern one primary.
 func (o Options) Watch(name string, primary *Node) string {
 	text := o.Monitor(name, primary) + "sentinel failover-timeout " + name + " 10000\n"
-	if o.RecoverWithin != 0 {
-		text += fmt.Sprintf("sentinel recover-within-milliseconds %s %d\n", name, o.RecoverWithin.Milliseconds())
-	}
 	if o.CrashAfter != 0 {
 		text += fmt.Sprintf("sentinel crash-after-milliseconds %s %d\n", name, o.CrashAfter.Milliseconds())
 	}

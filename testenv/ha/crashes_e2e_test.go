@@ -26,7 +26,7 @@ var (
 	crashConnections = flag.Int("connections", 50, "connections of that jury")
 	crashKinds       = flag.String("fault-kinds", "", "those faults, in turn and divided by commas; by default all")
 	crashThreads     = flag.Int("io-threads", 1, "threads of each server and of the front port under that jury")
-	crashDownAfter   = flag.Duration("down-after", 500*time.Millisecond, "down-after of the sentinels under that jury")
+	crashDownAfter   = flag.Duration("down-after", 0, "down-after under that jury, in place of the recovery time")
 )
 
 // hurryMax is the longest time that the witnesses (the test's clients) send without pausing before a fault. It is also
@@ -63,14 +63,13 @@ func startOnMachines(t *testing.T) *machineFleet {
 	onlooker := addHost("test")
 	f.Fleet = ha.Start(t, ha.Options{
 		Strict: true, Shipped: true,
-		Lines: "protected-mode no\nappendonly yes\nauto-aof-rewrite-min-size 2mb\nrepl-backlog-size 64mb\n" +
+		Lines: "protected-mode no\nauto-aof-rewrite-min-size 2mb\nrepl-backlog-size 64mb\n" +
 			"user app on >secret ~* &* +@all\nuser other on >secret ~* &* +@all\n" +
 			fmt.Sprintln("io-threads", *crashThreads),
 		FrontArguments: []string{
 			"--wait-milliseconds", fmt.Sprint(testenv.Patience.Milliseconds()), "--io-threads", fmt.Sprint(*crashThreads),
 		},
-		CrashAfter: 200 * time.Millisecond,
-		Place:      func(n *ha.Node) { f.place(n, onlooker) },
+		Place: func(n *ha.Node) { f.place(n, onlooker) },
 	})
 	testenv.Eventually(t, time.Minute, "the front port answers", func() bool {
 		_, err := ha.Ask(f.Front, testenv.Patience, "PING")
@@ -209,6 +208,19 @@ func (f *machineFleet) suffer(kind crashKind, primary *ha.Node) {
 	f.repair(successor)
 }
 
+// arm returns the primary of a healthy fleet whose sentinels are ready to detect a fault.
+func (f *machineFleet) arm() *ha.Node {
+	if *crashDownAfter == 0 {
+		f.Hasten(f.t)
+	} else {
+		f.must(errors.Join(f.SetDownAfter(f.t.Context(), *crashDownAfter),
+			f.SetTimeout(f.t.Context(), "crash-after-milliseconds", 200*time.Millisecond)))
+	}
+	primary, err := f.AwaitHealthy(f.t.Context())
+	f.must(err)
+	return primary
+}
+
 func chosenCrashKinds(t *testing.T) (chosen []crashKind) {
 	if *crashKinds == "" {
 		return allCrashKinds
@@ -232,11 +244,10 @@ func TestCrashIsOnlyAPause(t *testing.T) {
 	defer func() { t.Log(f.jury.summary()) }()
 	defer f.jury.dismiss()
 	f.jury.awaitSteps()
-	f.must(f.SetDownAfter(t.Context(), *crashDownAfter))
 	pauses := map[string][]time.Duration{}
 	for i := range *crashFaults {
 		kind := kinds[i%len(kinds)]
-		primary := f.Settle(t)
+		primary := f.arm()
 		f.jury.announce(fmt.Sprintf("fault %d (%s)", i+1, kind.name))
 		f.suffer(kind, primary)
 		pause := f.jury.announce(fmt.Sprintf("the repair of fault %d (%s)", i+1, kind.name))

@@ -216,16 +216,21 @@ func (f *Fleet) AwaitReplicas(ctx context.Context) error {
 	})
 }
 
-// SetDownAfter changes down-after on every sentinel, except those that this program started and that have since exited.
+// SetDownAfter is SetTimeout for down-after.
 func (f *Fleet) SetDownAfter(ctx context.Context, d time.Duration) error {
+	return f.SetTimeout(ctx, "down-after-milliseconds", d)
+}
+
+// SetTimeout changes an option on every sentinel, except those that this program started and that have since exited.
+func (f *Fleet) SetTimeout(ctx context.Context, option string, d time.Duration) error {
 	return testenv.Poll(ctx, awaitMax, func() error {
 		for _, s := range f.Sentinels {
 			if s.process != nil && !s.process.Running() {
 				continue
 			}
-			_, err := Ask(s, askMax, "SENTINEL", "SET", f.Name(), "down-after-milliseconds", d.Milliseconds())
+			_, err := Ask(s, askMax, "SENTINEL", "SET", f.Name(), option, d.Milliseconds())
 			if err != nil {
-				return fmt.Errorf("ha: set down-after on %s: %w", s.Name, err)
+				return fmt.Errorf("ha: set %s on %s: %w", option, s.Name, err)
 			}
 		}
 		return nil

@@ -133,7 +133,8 @@ func TestStrictFleet(t *testing.T) {
 // never reached.
 func TestStrictRestarts(t *testing.T) {
 	t.Parallel()
-	f := strictFleet{ha.Start(t, ha.Options{Strict: true}), t}
+	// key-load-delay needs a dump with many keys.
+	f := strictFleet{ha.Start(t, ha.Options{Strict: true, Lines: "appendonly no\n"}), t}
 	old, _ := f.whole()
 	sentinel := f.Sentinels[0]
 	out, err := exec.Command(testenv.Ours.Tool(t, "valkey-cli"), "--sentinel", sentinel.Addr, "topology").Output()

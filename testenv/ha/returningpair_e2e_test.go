@@ -20,7 +20,8 @@ func TestReturningPairFollowsTheSurvivor(t *testing.T) {
 	for name, wasPrimary := range map[string]bool{"primary": true, "replica": false} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			strictFleet{ha.Start(t, ha.Options{Strict: true}), t}.outlastsThePair(wasPrimary)
+			// The servers return from their dumps.
+			strictFleet{ha.Start(t, ha.Options{Strict: true, Lines: "appendonly no\n"}), t}.outlastsThePair(wasPrimary)
 		})
 	}
 }

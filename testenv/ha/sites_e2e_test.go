@@ -101,9 +101,9 @@ func (f twoSites) takeOver() (primary *ha.Node) {
 	steps := f.blocks("The first site is lost", f.second.servers[0])
 	f.must(f.send(steps[0], f.second.servers...))
 	f.await("the sentinel sees the loss and the priorities", func() bool {
-		return strings.Contains(f.ask(sentinel, "SENTINEL", "MASTER", ha.Name), "s_down") &&
+		return strings.Contains(f.ask(sentinel, "SENTINEL", "LOCAL", "MASTER", ha.Name), "s_down") &&
 			strings.Contains(f.ask(sentinel, "SENTINEL", "QUORUM", "STATUS"), "in-contact no") &&
-			!strings.Contains(f.ask(sentinel, "SENTINEL", "REPLICAS", ha.Name), "slave-priority 0")
+			!strings.Contains(f.ask(sentinel, "SENTINEL", "LOCAL", "REPLICAS", ha.Name), "slave-priority 0")
 	})
 	f.await("the forced failover begins", func() bool {
 		err := f.send(steps[1], sentinel)

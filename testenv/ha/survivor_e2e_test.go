@@ -30,7 +30,8 @@ func TestRunningOnOneServer(t *testing.T) {
 
 			f.must(f.send(steps[0], survivor))
 			f.await("the survivor is the primary", func() bool {
-				if f.named(sentinel) != survivor && strings.Contains(f.ask(sentinel, "SENTINEL", "MASTER", ha.Name), "s_down") {
+				seen := f.ask(sentinel, "SENTINEL", "LOCAL", "MASTER", ha.Name)
+				if f.named(sentinel) != survivor && strings.Contains(seen, "s_down") {
 					_ = f.send(steps[1], sentinel) // Refused until the sentinel sees the effect of steps[0].
 				}
 				return f.named(sentinel) == survivor

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -396,12 +397,13 @@ func TestConfigSet(t *testing.T) {
 	t.Parallel()
 	op := newOperator(t, ha.Options{User: user, Password: password}, nil)
 	primary, w := op.Servers[0], op.write()
-	allHave := func(name, value string, inFile bool) {
+	allHave := func(name, value string) {
 		t.Helper()
 		for _, n := range op.Servers {
-			got, filed := op.ask(n, "CONFIG", "GET", name), strings.Contains(op.read(op.file(n, "node.conf")), name+" ")
-			if got != "["+name+" "+value+"]" || filed != inFile {
-				t.Errorf("%s has %s; in its file: %t", n.Name, got, filed)
+			got := op.ask(n, "CONFIG", "GET", name)
+			filed := regexp.MustCompile(`(?m)^`+name+` .*`).FindAllString(op.read(op.file(n, "node.conf")), -1)
+			if want := "[" + name + " " + value + "]"; got != want || fmt.Sprint(filed) != want {
+				t.Errorf("%s has %s, and in its file %s; want %s", n.Name, got, filed, want)
 			}
 		}
 	}
@@ -412,11 +414,11 @@ func TestConfigSet(t *testing.T) {
 	op.ask(primary, "ACL", "SETUSER", user, "-config|set")
 	op.fails("Every server has its old value", "config", "set", "maxmemory-policy", "volatile-ttl")
 	op.ask(primary, "ACL", "SETUSER", user, "+@all")
-	allHave("maxmemory-policy", "noeviction", false)
+	allHave("maxmemory-policy", "noeviction")
 
 	op.succeeds("CONFIG", "SET", "maxmemory-policy", "volatile-lru")
 	op.fails("refuses SET: OOM", "config", "set", "maxmemory", "1") // No key has a TTL, so none can be evicted.
-	allHave("maxmemory", "0", false)
+	allHave("maxmemory", "0")
 	op.ask(op.Servers[1], "ACL", "SETUSER", "guest")
 	status := op.succeeds("status")
 	for _, want := range []string{`"noeviction", and the primary has "volatile-lru"`, "guest is not on the primary"} {
@@ -428,7 +430,7 @@ func TestConfigSet(t *testing.T) {
 	if out, err := op.command("config", "set", "maxmemory-policy", "volatile-ttl").Output(); string(out) != "OK\n" {
 		t.Errorf("standard output has %q (%v)", out, err)
 	}
-	allHave("maxmemory-policy", "volatile-ttl", true)
+	allHave("maxmemory-policy", "volatile-ttl")
 
 	op.succeeds("config", "set", "min-sync-replicas", "1")
 	says(t, primary, "sync_state:leading", "INFO", "replication")

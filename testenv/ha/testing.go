@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"valkey/testenv"
+	"valkey/testenv/shipped"
 )
 
 // A test's fleet detects failures slowly until the test causes one, so that a stall of the machine triggers no
@@ -18,13 +19,18 @@ const (
 )
 
 // Prepare creates a fleet whose processes the test watches, without starting it. Unless o says otherwise, the fleet
-// runs our programs, with a down-after that no test reaches.
+// runs our programs from the packages' files, a strict one with exactly once. Failures go unnoticed until Hasten.
 func Prepare(t testing.TB, o Options) *Fleet {
 	t.Helper()
 	ours := filepath.Dir(testenv.Ours.Tool(t, "valkey-sentinel"))
 	o.Servers = cmp.Or(o.Servers, ours)
 	o.Sentinels = cmp.Or(o.Sentinels, ours)
 	o.DownAfter = cmp.Or(o.DownAfter, calmDownAfter)
+	if o.Servers == ours && o.Sentinels == ours {
+		var err error
+		o.base, err = shipped.Current()
+		must(t, err)
+	}
 	f, err := Create(t.TempDir(), o)
 	must(t, err)
 	f.test = t
@@ -56,15 +62,25 @@ func (f *Fleet) Settle(t testing.TB) *Node {
 		return primary
 	}
 	must(t, f.SetDownAfter(t.Context(), f.Options.DownAfter))
+	f.setRecoveryTime(t, 0)
 	f.hastened = false
 	return f.Settle(t) // A stall may have caused a failover meanwhile.
 }
 
-// Hasten shortens down-after, so that the sentinels detect the failure that the test is about to cause.
+// Hasten shortens down-after, so that the sentinels detect the failure that the test is about to cause. A strict fleet
+// also gets the shipped recovery time.
 func (f *Fleet) Hasten(t testing.TB) {
 	t.Helper()
 	must(t, f.SetDownAfter(t.Context(), hastyDownAfter))
+	f.setRecoveryTime(t, f.Options.base.RecoveryTime)
 	f.hastened = true
+}
+
+func (f *Fleet) setRecoveryTime(t testing.TB, d time.Duration) {
+	t.Helper()
+	if f.Options.Strict {
+		must(t, f.SetTimeout(t.Context(), "recover-within-milliseconds", d))
+	}
 }
 
 // Crash calls Hasten, and then kills nodes with SIGKILL.
