@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os/exec"
+	"slices"
 	"strings"
 )
 
@@ -53,16 +54,25 @@ func (h *Host) Unplug() error {
 }
 
 // Partition drops the packets between the hosts in a and the hosts in b, in both directions.
-func Partition(a, b []*Host) error { return errors.Join(Drop(a, b), Drop(b, a)) }
+func Partition(a, b []*Host) error {
+	addDrops(a, b, onTheWire)
+	addDrops(b, a, onTheWire)
+	onlyInB := slices.DeleteFunc(slices.Clone(b), func(h *Host) bool { return slices.Contains(a, h) })
+	return Each(slices.Concat(a, onlyInB), (*Host).filter)
+}
 
-// drop filters at the receivers, since a sender's own filter would give it an error.
 func drop(from, to []*Host, match string) error {
-	return Each(to, func(h *Host) error {
+	addDrops(from, to, match)
+	return Each(to, (*Host).filter)
+}
+
+// addDrops gives the rules to the receivers, since a sender's own filter would give it an error.
+func addDrops(from, to []*Host, match string) {
+	for _, h := range to {
 		for _, sender := range from {
 			h.drops = append(h.drops, fmt.Sprintf("ip saddr %v %s drop;", sender.IP, match))
 		}
-		return h.filter()
-	})
+	}
 }
 
 // Heal lets every packet pass again.
