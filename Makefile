@@ -307,6 +307,14 @@ crossings-short: $(if $(FOLDER),,build) ## the fixed list of crossings that CI r
 	@go run ./testenv/crossings -trials testenv/crossings/ci.txt -parallel 3 -bin '$(or $(FOLDER),bin)' \
 		$(if $(LOGS),-dir '$(LOGS)/crossings') $(ARGS)
 
+FAULTED = go run ./testenv/faults -bin '$(or $(FOLDER),bin)' $(if $(LOGS),-dir '$(LOGS)/$@')
+
+.PHONY: faults faults-short
+faults: $(if $(FOLDER),,build) ## the shipped fleet under every single fault, beside VALKEY=<folder> and FROM=<last release> (ONLY=disk-full); needs root
+	@$(FAULTED) -only '$(ONLY)' -part '$(PART)' -valkey '$(VALKEY)' -from '$(FROM)' $(ARGS)
+faults-short: $(if $(FOLDER),,build) ## the cells of that table that CI runs; needs root
+	@$(FAULTED) -only 'killed,frozen,disk-full/primary/3s cut/replica/3s power-cut/leader/3s killed/all/3s' -parallel 3 $(ARGS)
+
 .PHONY: bench-ha
 bench-ha: build ## failover times of a fleet, beside another one when VALKEY=<its folder> is given (ARGS="-n 5 -only crash")
 	go run ./tools/benchha -ours bin $(if $(VALKEY),-theirs $(abspath $(VALKEY))) $(ARGS)

@@ -1,0 +1,43 @@
+package main
+
+import (
+	"slices"
+
+	"valkey/testenv/lab"
+)
+
+// machine has a disk, a server and a sentinel, or else runs applications, with a front port unless the fleet is stock.
+type machine struct {
+	*lab.Host
+	disk                    *lab.Disk
+	server, sentinel, front *lab.Service
+}
+
+func (m *machine) services() []*lab.Service {
+	return slices.DeleteFunc([]*lab.Service{m.server, m.sentinel, m.front}, func(s *lab.Service) bool { return s == nil })
+}
+
+func (m *machine) start() error { return lab.Each(m.services(), (*lab.Service).Start) }
+
+func (m *machine) kill() {
+	for _, s := range m.services() {
+		s.Kill()
+	}
+}
+
+// supervise restarts a sentinel or front port that has ended by itself. A server's unit waits longer than any fault.
+func (m *machine) supervise() error {
+	return lab.Each(m.services(), func(s *lab.Service) error {
+		if s == m.server || !s.Wanted() {
+			return nil
+		}
+		return s.Start()
+	})
+}
+
+func hostsOf(machines ...*machine) (hosts []*lab.Host) {
+	for _, m := range machines {
+		hosts = append(hosts, m.Host)
+	}
+	return hosts
+}

@@ -1,0 +1,98 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"valkey/testenv/traffic"
+)
+
+var subjectNames = []string{ours, stock, lastRelease}
+
+func (v verdict) word() string {
+	switch {
+	case v.fails():
+		return "FAIL"
+	case len(v.causes) > 0:
+		return "known"
+	default:
+		return "ok"
+	}
+}
+
+// summary describes a subject's last trial. Its figures leave out the Sentinel-aware client, which has other promises.
+func (v verdict) summary(subject string) string {
+	results := v.results[subject]
+	if len(results) == 0 {
+		return ""
+	}
+	r := results[len(results)-1]
+	isAware := func(o traffic.Outcome) bool { return o.Client == sentinelAware }
+	sum := traffic.Sum(slices.DeleteFunc(slices.Clone(r.Clients), isAware)...)
+	whole := fmt.Sprintf("whole in %.1f s", r.Whole.Seconds())
+	if r.NotWhole != "" {
+		whole = "not whole"
+	}
+	return fmt.Sprintf("pause %.2f s, %d errors, %d lost, %d doubled; %s; noticed by %s", sum.Pause.Seconds(),
+		len(sum.Errors), sum.Lost, sum.Doubled, whole, cmp.Or(strings.Join(r.Noticed, " and "), "nothing"))
+}
+
+func (v verdict) print(out io.Writer) {
+	fmt.Fprintln(out, strings.TrimSpace(fmt.Sprintf("%-5s %v  %s", v.word(), v.cell, strings.Join(v.causes, ", "))))
+	for _, name := range subjectNames {
+		if summary := v.summary(name); summary != "" {
+			fmt.Fprintf(out, "      %-7s %s\n", name, summary)
+		}
+	}
+	for _, f := range v.unlisted {
+		fmt.Fprintln(out, "    >", f)
+	}
+	for _, k := range v.absent {
+		fmt.Fprintf(out, "    > %s did not show; take the cell out of known.txt:%d\n", k.cause, k.line)
+	}
+	if v.err != nil {
+		fmt.Fprintln(out, "    >", v.err)
+	}
+	if len(v.unjudged) > 0 {
+		fmt.Fprintf(out, "!!! SKIPPED the pauses of %v, since this machine stalled: %v\n", v.cell, v.unjudged)
+	}
+}
+
+// markdown returns the table of all verdicts.
+func markdown(verdicts []verdict) []byte {
+	text := fmt.Appendf(nil, "| cell | verdict | %s | findings |\n|---|---|---|---|---|---|\n",
+		strings.Join(subjectNames, " | "))
+	for _, v := range verdicts {
+		var names []string
+		for _, f := range v.found {
+			names = append(names, f.name())
+		}
+		text = fmt.Appendf(text, "| %v | %s | %s | %s | %s | %s |\n", v.cell, v.word(),
+			v.summary(ours), v.summary(stock), v.summary(lastRelease), strings.Join(names, " "))
+	}
+	return text
+}
+
+// conclude prints the totals, and returns an error if any cell fails.
+func conclude(out io.Writer, verdicts []verdict) error {
+	byWord, byCause := map[string][]string{}, map[string]int{}
+	for _, v := range verdicts {
+		byWord[v.word()] = append(byWord[v.word()], v.cell.String())
+		for _, cause := range v.causes {
+			byCause[cause]++
+		}
+	}
+	for _, cause := range slices.Sorted(maps.Keys(byCause)) {
+		fmt.Fprintf(out, "!!! KNOWN %s, in %d of the cells\n", cause, byCause[cause])
+	}
+	failing := byWord["FAIL"]
+	fmt.Fprintf(out, "cells: %d ok, %d known, %d failed\n", len(byWord["ok"]), len(byWord["known"]), len(failing))
+	if len(failing) > 0 {
+		return fmt.Errorf("repeat the failed cells with ONLY='%s'", strings.Join(failing, " "))
+	}
+	return nil
+}

@@ -1,0 +1,83 @@
+package main
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+)
+
+// trialSources are the files that decide what a trial does. Those that only judge or report it are not among them.
+var trialSources = []string{
+	"testenv/lab/*.go", "testenv/traffic/*.go", "testenv/faults/checks.go", "testenv/faults/clients.go",
+	"testenv/faults/machine.go", "testenv/faults/site.go", "testenv/faults/start.go", "testenv/faults/strikes.go",
+	"testenv/faults/table.go", "testenv/faults/trial.go",
+}
+
+// runner tries one subject, and caches the results for as long as its programs, its settings and the trials stay the
+// same. Any goroutine may use it.
+type runner struct {
+	subject
+	// dir has a file for each result, and logs a folder for each trial.
+	dir, logs string
+	// reuse is false if every result is to be measured again.
+	reuse bool
+	// sites has an element for each trial that runs.
+	sites chan struct{}
+}
+
+func newRunner(s subject, o options, sites chan struct{}) (*runner, error) {
+	// A program may be a script that starts another.
+	version, err := exec.Command(s.program("server"), "--version").Output()
+	if err != nil {
+		return nil, fmt.Errorf("the programs of %s: %w", s.name, err)
+	}
+	files := []string{s.program("server"), s.program("sentinel")}
+	for _, glob := range trialSources {
+		matches, _ := filepath.Glob(glob) // The patterns are well formed.
+		if len(matches) == 0 {
+			return nil, fmt.Errorf("%s is missing; run this from the repository's root", glob)
+		}
+		files = append(files, matches...)
+	}
+	digest := sha256.New()
+	fmt.Fprint(digest, version, s.server, s.sentinel, s.frontOptions)
+	for _, file := range files {
+		data, err := os.ReadFile(file)
+		if err != nil {
+			return nil, err
+		}
+		digest.Write(data)
+	}
+	dir := filepath.Join(o.cache, fmt.Sprintf("%s-%.6x", s.name, digest.Sum(nil)))
+	reuse := s.name != ours || o.resume
+	return &runner{subject: s, dir: dir, logs: o.dir, reuse: reuse, sites: sites}, os.MkdirAll(dir, 0o755)
+}
+
+// trial is a [source].
+func (k *runner) trial(ctx context.Context, c cell, round int) (r result, err error) {
+	file := filepath.Join(k.dir, fmt.Sprintf("%s.%d.json", c.fileName(), round))
+	if data, err := os.ReadFile(file); k.reuse && err == nil && json.Unmarshal(data, &r) == nil && !r.stalled() {
+		return r, nil
+	}
+	dir := filepath.Join(k.logs, c.fileName(), fmt.Sprint(k.name, "-", round))
+	k.sites <- struct{}{}
+	defer func() { <-k.sites }()
+	if ctx.Err() != nil {
+		return r, ctx.Err()
+	}
+	if r, err = try(ctx, c, k.subject, dir); err != nil && r.stalled() {
+		dir += ".again" // A stall can fail the fleet over before its fault.
+		r, err = try(ctx, c, k.subject, dir)
+	}
+	if err != nil {
+		return r, fmt.Errorf("%s could not be tried: %w", k.name, err)
+	}
+	data, err := json.MarshalIndent(r, "", "\t")
+	return r, errors.Join(err, os.WriteFile(file, data, 0o644),
+		os.WriteFile(filepath.Join(dir, "result.json"), data, 0o644))
+}

@@ -1,0 +1,72 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"valkey/testenv"
+	"valkey/testenv/ha"
+	"valkey/testenv/lab"
+)
+
+const (
+	askMax = 5 * time.Second
+	// lookEvery paces the polls of a fleet's health, each of which takes dozens of connections.
+	lookEvery = 250 * time.Millisecond
+)
+
+// start returns when the fleet is whole, and its primary is on the first machine.
+func (s *site) start(ctx context.Context) error {
+	if err := lab.Each(s.fleet, func(m *machine) error { return m.server.Start() }); err != nil {
+		return err
+	}
+	if err := s.view.AwaitReplicas(ctx); err != nil {
+		return err
+	}
+	if err := lab.Each(s.fleet, (*machine).start); err != nil {
+		return err
+	}
+	if err := testenv.PollEvery(ctx, testenv.Patience, lookEvery, s.arrange); err != nil {
+		return err
+	}
+	return lab.Each([]*machine{s.application, s.producers}, (*machine).start)
+}
+
+// arrange returns an error until the fleet is whole, and the roles are where [site.target] expects them. The leader
+// shares the primary's machine, which is the harder case, unless it is itself the place of the fault.
+func (s *site) arrange() error {
+	current, err := s.view.Healthy()
+	switch {
+	case err != nil:
+		return err
+	case current != s.view.Servers[0]:
+		return errors.New("the fleet has failed over without a fault")
+	case s.subject.isStock(): // It has no leader between failovers.
+		return nil
+	}
+	wanted := s.view.Sentinels[0]
+	if s.cell.place == leader {
+		wanted = s.view.Sentinels[2]
+	}
+	if leading, _ := s.view.Leader(); leading == wanted {
+		return nil
+	}
+	id, err := ha.Ask(wanted, askMax, "SENTINEL", "MYID")
+	if err == nil {
+		_, err = ha.Ask(wanted, askMax, "SENTINEL", "QUORUM", "TRANSFER-LEADER", id)
+	}
+	return errors.Join(fmt.Errorf("%s does not lead", wanted.Name), err)
+}
+
+// awaitWhole starts whatever has ended, as often as that takes.
+func (s *site) awaitWhole(ctx context.Context) error {
+	return testenv.PollEvery(ctx, testenv.Patience, lookEvery, func() error {
+		if err := lab.Each(s.machines(), (*machine).start); err != nil {
+			return err
+		}
+		_, err := s.view.Healthy()
+		return err
+	})
+}

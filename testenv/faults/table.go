@@ -1,0 +1,155 @@
+package main
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"valkey/testenv/lab"
+)
+
+// place is where a fault strikes: a process, or for a fault of disk or network, that process's machine.
+type place string
+
+const (
+	primary     place = "primary"
+	replica     place = "replica"
+	leader      place = "leader"
+	application place = "application"
+	allServers  place = "all"
+)
+
+var (
+	everywhere = []place{primary, replica, leader, application, allServers}
+	// The application has no disk, and its clients would die with its power.
+	inTheFleet = []place{primary, replica, leader, allServers}
+	// All servers together have no single peer.
+	oneMachine = []place{primary, replica, leader, application}
+
+	lengths = []time.Duration{300 * time.Millisecond, 3 * time.Second, 30 * time.Second}
+)
+
+// fault is a row of the table.
+type fault struct {
+	name   string
+	places []place
+	strike func(target) (lab.Repair, error)
+	// ofProcess says that the fault strikes a process, which at the application is the front port.
+	ofProcess bool
+	// byName makes the fleet go by host names, as the chart's does, so that it needs the name servers.
+	byName bool
+	// leavesAPath says that a struck application can still connect to the primary.
+	leavesAPath bool
+}
+
+const (
+	noMemory = "no-memory"
+	powerCut = "power-cut"
+)
+
+var faults = []*fault{
+	{name: "killed", places: everywhere, strike: kill, ofProcess: true},
+	{name: "frozen", places: everywhere, strike: onProcesses(lab.Freeze), ofProcess: true},
+	{name: "starved", places: everywhere, strike: onProcesses(lab.Starve), ofProcess: true},
+	{name: noMemory, places: everywhere, strike: onProcesses(lab.RefuseMemory), ofProcess: true},
+	{name: "no-descriptors", places: everywhere, strike: onProcesses(lab.RefuseDescriptors), ofProcess: true},
+
+	{name: "disk-full", places: inTheFleet, strike: onMachines(fillDisk)},
+	{name: "disk-failing", places: inTheFleet, strike: onMachines(failDisk)},
+	{name: "disk-slow", places: inTheFleet, strike: onMachines(slowDisk)},
+	{name: "disk-hung", places: inTheFleet, strike: onMachines(hangDisk)},
+	{name: powerCut, places: inTheFleet, strike: cutPower},
+
+	{name: "cut", places: everywhere, strike: onLinks(lab.Partition)},
+	{name: "cut-in", places: everywhere, strike: onLinks(inbound(lab.Drop))},
+	{name: "cut-out", places: everywhere, strike: onLinks(lab.Drop)},
+	{name: "cut-peer", places: oneMachine, strike: cutFromPeer},
+	{name: "dropped-flow", places: oneMachine, strike: dropFlows, leavesAPath: true},
+	{name: "lossy", places: everywhere, strike: onLinks(dropOneInFive)},
+	{name: "large-in", places: everywhere, strike: onLinks(inbound(lab.DropLarge))},
+	{name: "large-out", places: everywhere, strike: onLinks(lab.DropLarge)},
+	{name: "no-names", places: everywhere, strike: silenceNameServers, byName: true},
+	{name: "cut-with-names", places: []place{primary, replica, leader}, strike: cutWithNameServer, byName: true},
+}
+
+// cell is one fault, at one place, for one length of time.
+type cell struct {
+	fault  *fault
+	place  place
+	length time.Duration
+}
+
+func (c cell) String() string {
+	return fmt.Sprintf("%s/%s/%gs", c.fault.name, c.place, c.length.Seconds())
+}
+
+func (c cell) fileName() string { return strings.ReplaceAll(c.String(), "/", "_") }
+
+// strikesFrontPort reports whether the cell strikes a process that stock does not have.
+func (c cell) strikesFrontPort() bool { return c.fault.ofProcess && c.place == application }
+
+// isOnlyAPause reports whether the guide promises that to the clients of a front port.
+func (c cell) isOnlyAPause() bool {
+	return c.place != allServers && (c.place != application || c.fault.leavesAPath)
+}
+
+// serverLines returns the cell's departures from the shipped settings.
+func (c cell) serverLines() string {
+	lines := "notify-keyspace-events Ex\n" // The listener for expired keys needs it.
+	if c.fault.name == powerCut && c.place == allServers {
+		lines += "appendfsync always\n" // The guide promises nothing about the last second without it.
+	}
+	return lines
+}
+
+func table() (cells []cell) {
+	for _, f := range faults {
+		for _, p := range f.places {
+			for _, length := range lengths {
+				cells = append(cells, cell{f, p, length})
+			}
+		}
+	}
+	return cells
+}
+
+// pattern matches names whose parts have slashes between them. Each of its own parts is a list of globs with commas
+// between them, and missing parts match anything.
+type pattern string
+
+func (p pattern) matches(name string) bool {
+	wanted, parts := strings.Split(string(p), "/"), strings.Split(name, "/")
+	if len(wanted) > len(parts) {
+		return false
+	}
+	for i, globs := range wanted {
+		fits := func(glob string) bool {
+			matched, _ := path.Match(glob, parts[i]) // A malformed glob matches nothing.
+			return matched
+		}
+		if !slices.ContainsFunc(strings.Split(globs, ","), fits) {
+			return false
+		}
+	}
+	return true
+}
+
+// choose returns the cells that match any of the patterns, which have blanks between them. None stands for all.
+func choose(patterns string) ([]cell, error) {
+	cells := table()
+	chosen := map[cell]bool{}
+	for text := range strings.FieldsSeq(patterns) {
+		matched := false
+		for _, c := range cells {
+			if pattern(text).matches(c.String()) {
+				chosen[c], matched = true, true
+			}
+		}
+		if !matched {
+			return nil, fmt.Errorf("no cell matches %q; cells have names such as %v, and -list prints all", text, cells[0])
+		}
+	}
+	return slices.DeleteFunc(cells, func(c cell) bool { return len(chosen) > 0 && !chosen[c] }), nil
+}

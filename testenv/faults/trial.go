@@ -1,0 +1,124 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"valkey/testenv"
+	"valkey/testenv/lab"
+	"valkey/testenv/traffic"
+)
+
+const (
+	// warmUp lets the front ports and the sentinels learn what they would know in a fleet that has run for a while.
+	warmUp = 2 * time.Second
+	// aftermath is the least time that the clients go on after a repair, since a short fault can have late effects.
+	aftermath = 2 * time.Second
+	// restartEvery is RestartSec of the units of the sentinel and the front port.
+	restartEvery = time.Second
+)
+
+// result is what one trial of a cell has shown, before any judgment.
+type result struct {
+	// Folder has the logs, unless the cell has passed.
+	Folder string
+	// Struck and Repaired are when the fault was in place, and when it was gone.
+	Struck, Repaired time.Time
+	Clients          []traffic.Outcome
+	// Noticed names the checks that raised an alarm.
+	Noticed []string
+	// Whole is the time from the repair until the fleet was whole. If that did not happen, NotWhole says why.
+	Whole    time.Duration
+	NotWhole string
+	// Outage names a client that was not served again.
+	Outage string
+	// Traces has the first line of each stack trace. Exits describes the ends of processes that the fault had spared.
+	Traces, Exits []string
+	// Stall is the longest time for which this machine has held the trial up.
+	Stall time.Duration
+}
+
+// try runs a cell on a new site in the folder dir. An error means that the cell could not be tried.
+func try(ctx context.Context, c cell, on subject, dir string) (r result, err error) {
+	s := &site{cell: c, subject: on}
+	defer func() { err = errors.Join(err, s.close(), ctx.Err()) }()
+	if err := s.build(dir); err != nil {
+		return r, err
+	}
+	if err := s.start(ctx); err != nil {
+		return r, err
+	}
+	clients, err := s.startClients(ctx)
+	defer clients.Stop()
+	if err != nil {
+		return r, err
+	}
+	stopWatchdog := lab.WatchForStalls()
+	defer func() { r.Stall = stopWatchdog() }()
+	err = errors.Join(testenv.Pause(ctx, warmUp), s.awaitCalm(ctx), s.arrange(),
+		lab.Each(s.fleet, func(m *machine) error { return m.disk.Sync() }))
+	if err != nil {
+		return r, err
+	}
+	if r, err = s.suffer(ctx); err != nil {
+		return r, err
+	}
+	r.Folder = dir
+	if r.Clients, err = clients.Settle(testenv.Patience); err != nil {
+		r.Outage = err.Error()
+	}
+	r.Traces, r.Exits = s.casualties()
+	return r, nil
+}
+
+// suffer strikes the site, repairs it, and waits for it to be whole.
+func (s *site) suffer(ctx context.Context) (r result, err error) {
+	repair, err := s.cell.fault.strike(s.target(s.cell.place))
+	if err != nil {
+		return r, errors.Join(err, repair())
+	}
+	r.Struck = time.Now()
+	stopMonitor := s.monitor(ctx)
+	defer func() { r.Noticed = stopMonitor() }()
+	for end := r.Struck.Add(s.cell.length); err == nil && time.Now().Before(end); {
+		err = errors.Join(testenv.Pause(ctx, min(restartEvery, time.Until(end))),
+			lab.Each(s.machines(), (*machine).supervise))
+	}
+	if err := errors.Join(err, repair()); err != nil {
+		return r, err
+	}
+	r.Repaired = time.Now()
+	unwell := s.awaitWhole(ctx)
+	r.Whole = time.Since(r.Repaired)
+	if err := testenv.Pause(ctx, aftermath-r.Whole); err != nil {
+		return r, err
+	}
+	if _, relapse := s.view.Healthy(); unwell == nil && relapse != nil {
+		unwell = s.awaitWhole(ctx)
+		r.Whole = time.Since(r.Repaired)
+	}
+	if unwell != nil {
+		r.NotWhole = unwell.Error()
+	}
+	return r, nil
+}
+
+// casualties ends all processes, and returns the fields of [result] that have those names.
+func (s *site) casualties() (traces, exits []string) {
+	struck := s.target(s.cell.place).machines
+	for _, m := range s.machines() {
+		m.kill()
+		for _, service := range m.services() {
+			if err := testenv.FindCrash(service.Name, service.Log()); err != nil {
+				traces = append(traces, err.Error())
+			}
+			if len(service.Deaths) > 0 && !slices.Contains(struck, m) {
+				exits = append(exits, fmt.Sprintf("%s: %v", service.Name, service.Deaths[0]))
+			}
+		}
+	}
+	return traces, exits
+}
