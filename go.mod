@@ -2,6 +2,9 @@ module valkey
 
 go 1.26.0
 
+// Earlier patches have known vulnerabilities in crypto/tls and net/http.
+toolchain go1.26.8
+
 // OpenSSL accepts certificates with negative serial numbers, and CA bundles contain some.
 godebug x509negativeserial=1
 
