@@ -65,6 +65,7 @@ linters:
             - golang.org/x/sys # system calls that package syscall lacks
             - golang.org/x/text # Unicode's case folding
             - google.golang.org/protobuf # the form of raft's messages
+            - gopkg.in/yaml.v3 # reads the chart's values in a test
           deny:
             - pkg: log$
               desc: a logger is passed in (zerolog)

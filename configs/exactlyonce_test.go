@@ -11,24 +11,37 @@ import (
 
 // The places that cannot read the folder exactly-once, and so repeat it.
 const (
-	roleVariables = "../dist/ansible/roles/valkey/vars/main.yaml"
-	roleProgram   = "../dist/ansible/roles/valkey/files/node.py"
-	chartSettings = "../dist/helm/valkey/templates/_config.tpl"
-	chartFront    = "../dist/helm/valkey/scripts/front.sh"
+	roleVariables = roleFolder + "vars/main.yaml"
+	roleDefaults  = roleFolder + "defaults/main.yaml"
 	composeFile   = "../dist/compose.yaml"
 	manualPage    = "../docs/reference/exactly-once.md"
 	guideFront    = "../docs/guide/connect.md"
 	demoFront     = "../testenv/ha/front.go"
 )
 
-// wantRepeated looks for a text in a file, without the file's double quotes and with EXACTLY_ONCE=1.
-func wantRepeated(t *testing.T, file, text string) {
+func readSource(t *testing.T, file string) string {
 	t.Helper()
 	data, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !strings.Contains(strings.NewReplacer(`"`, "", "${EXACTLY_ONCE:-0}", "1").Replace(string(data)), text) {
+	return string(data)
+}
+
+// shippedFrontOptions returns the options of a front port, and the variable through which its unit takes them.
+func shippedFrontOptions(t *testing.T) (variable, options string) {
+	t.Helper()
+	variable, options, _ = strings.Cut(readUnit(t, "exactly-once/front.conf")["[Service]Environment"], "=")
+	if options == "" {
+		t.Fatal("front.conf sets no options")
+	}
+	return variable, options
+}
+
+// wantRepeated looks for a text in a file, without the file's double quotes and with EXACTLY_ONCE=1.
+func wantRepeated(t *testing.T, file, text string) {
+	t.Helper()
+	if !strings.Contains(strings.NewReplacer(`"`, "", "${EXACTLY_ONCE:-0}", "1").Replace(readSource(t, file)), text) {
 		t.Errorf("%s lacks %q", file, text)
 	}
 }
@@ -48,7 +61,6 @@ func TestExactlyOnceIsTheSameEverywhere(t *testing.T) {
 	for _, line := range uncommentedLines(ExactlyOnceServer) {
 		name, value, _ := strings.Cut(line, " ")
 		role.WriteString("    " + name + ": " + value + "\n")
-		wantRepeated(t, chartSettings, "\n"+line+"\n")
 		wantRepeated(t, composeFile, "--"+name+", "+value+",")
 		wantRepeated(t, manualPage, "`"+line+"`")
 	}
@@ -56,17 +68,21 @@ func TestExactlyOnceIsTheSameEverywhere(t *testing.T) {
 	for _, line := range uncommentedLines(ExactlyOnceSentinel) {
 		name, value, _ := strings.Cut(strings.TrimPrefix(line, "sentinel "), " mymaster ")
 		role.WriteString("    " + name + ": " + value + "\n")
-		wantRepeated(t, chartSettings, "\nsentinel "+name+" ")
-		wantRepeated(t, chartSettings, ".Values.exactlyOnce }}"+value+"{{")
 		wantRepeated(t, composeFile, "--"+line+" ")
 		wantRepeated(t, manualPage, "`"+line+"`")
 		wantRepeated(t, manualPage, "sentinel set mymaster "+name+" "+value+"\n")
 	}
 	wantRepeated(t, roleVariables, role.String()+"\n")
+	// Only Ansible can evaluate these expressions, which testenv/installed has it do.
+	const ifSwitchedOn = " if valkey_exactly_once | bool else "
+	wantRepeated(t, roleVariables, "| combine(valkey_exactly_once_settings.server"+ifSwitchedOn)
+	wantRepeated(t, roleVariables, "| combine(valkey_exactly_once_settings.primary"+ifSwitchedOn)
+	wantRepeated(t, roleDefaults, "\nvalkey_front_port: {{ 6400"+ifSwitchedOn)
+	wantRepeated(t, roleDefaults, "\nvalkey_strict: {{ valkey_exactly_once | bool }}\n")
 
-	variable, options, _ := strings.Cut(readUnit(t, "exactly-once/front.conf")["[Service]Environment"], "=")
+	variable, options := shippedFrontOptions(t)
 	wantRepeated(t, "valkey-sentinel-front@.service", " $"+variable+" ")
-	for _, file := range []string{roleProgram, chartFront, composeFile, manualPage, guideFront, demoFront} {
+	for _, file := range []string{composeFile, manualPage, guideFront, demoFront} {
 		wantRepeated(t, file, options)
 	}
 }
