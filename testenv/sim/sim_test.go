@@ -152,7 +152,9 @@ func TestSeeds(t *testing.T) {
 	}
 	var promotions, seized, late, forced, able, acknowledged int
 	happened, exempted := map[string]int{}, map[exemption]int{}
-	for seed := *first; seed < *first+uint64(*seeds); seed++ {
+	ran := 0
+	for ; ran < *seeds || needsMoreSeeds(chosenMix(), exempted, ran); ran++ {
+		seed := *first + uint64(ran)
 		f := begin(t, shapeOf(seed))
 		f.check.only, f.check.denied = rule(*only), exemption(*deny)
 		err := f.live()
@@ -187,13 +189,13 @@ func TestSeeds(t *testing.T) {
 	}
 	t.Logf("%d seeds: %d promotions and %d by stock sentinels, %d orders sent late, %d groups by force, "+
 		"%d times stock's rules would have failed over, %d writes acknowledged in strict mode",
-		*seeds, promotions, seized, late, forced, able, acknowledged)
+		ran, promotions, seized, late, forced, able, acknowledged)
 	for _, name := range sortedKeys(happened) {
 		t.Logf("%-24s %d times", name, happened[name])
 	}
 	for _, e := range exemptions {
 		t.Logf("exemption %-20s in %d seeds", e, exempted[e])
-		if most := usesMax(chosenMix(), e, *seeds); exempted[e] > most {
+		if most := usesMax(chosenMix(), e, ran); exempted[e] > most {
 			t.Errorf("%d seeds need %s, and its ceiling allows %d; -deny %[2]s finds them", exempted[e], e, most)
 		}
 	}
