@@ -84,8 +84,9 @@ func (w *watch) run() {
 	// Follow and registration.run may change the primary. If they do, the servers' classification (w.survey) is out of
 	// date, and the pipeline starts again.
 	primary, agreed := f.Primary, f.Agreed
-	deciding := f.Failover() != nil && f.Standing.InContact || w.proposer.Pending()
-	if !deciding && !w.registration.leaving() {
+	// A sentinel that is out of contact cannot learn that a failover or its own REMOVE has ended, so it waits for neither.
+	deciding := (f.Failover() != nil || w.registration.leaving()) && f.Standing.InContact || w.proposer.Pending()
+	if !deciding {
 		w.outsiders.Follow()
 	}
 	w.registration.run()
