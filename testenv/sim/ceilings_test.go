@@ -6,6 +6,29 @@ import (
 	"testing"
 )
 
+// mix is the kind of fleets that a run of TestSeeds draws.
+type mix int
+
+const (
+	plainMix    mix = iota // no flag
+	operatedMix            // -operated
+	keptMix                // -kept
+	// customMix is any other choice of flags. It has no ceilings.
+	customMix
+)
+
+func chosenMix() mix {
+	switch {
+	case *named != "", *only != "", *deny != "", *allStrict, *operated && *allKept:
+		return customMix
+	case *operated:
+		return operatedMix
+	case *allKept:
+		return keptMix
+	}
+	return plainMix
+}
+
 // ceilings has the percentage of seeds that may need an exemption, among plain, operated and kept fleets. Each is about
 // one and a half times the usual share. Without them, a fault that hides behind an exemption would fail no run.
 var ceilings = map[exemption][customMix]int{

@@ -341,7 +341,7 @@
 //	go test ./testenv/sim -run TestSeeds -seeds 1000 -all                 list all seeds that fail, a line each
 //	go test ./testenv/sim -run TestSeeds -deny rescued                    up to the first seed that needs this exemption
 //
-// known_test.go lists the seeds that are known to fail. A run of several seeds names those, and goes on.
+// known_test.go has a scenario for each failure that is known and not fixed. No seed is excused.
 //
 // Start reading at fleet.go.
 package sim

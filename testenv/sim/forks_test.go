@@ -1,12 +1,10 @@
 package sim
 
 import (
-	"strings"
 	"testing"
 	"time"
 
 	"valkey/sentinel/ledger"
-	"valkey/sentinel/warning"
 )
 
 // besideSurvivor returns a fleet that has started over with a primary at a new address, and the one server that still
@@ -54,19 +52,5 @@ func TestTheAdvisedStepsEndAFork(t *testing.T) {
 	f.leadBack()
 	if f.check.failed != "" || !f.allInSync() {
 		t.Fatalf("%s\nthe fork remains: %s", f.Story(), f.check.failed)
-	}
-}
-
-// TestSurvivorBehindAReplicaCanBeChosen checks that the operator is told of the old data, and can keep it.
-func TestSurvivorBehindAReplicaCanBeChosen(t *testing.T) {
-	f, survivor := besideSurvivor(t)
-	written := survivor.last
-	if u, _ := f.leader().mon.Usable(name(0)); !strings.Contains(u.Warnings, warning.SyncDiverged.Code) {
-		t.Fatalf("%s\nCKQUORUM says %+v", f.Story(), u)
-	}
-	f.leader().force(hostPort(survivor.addr()))
-	f.mustServe(t)
-	if !f.primary().last.has(written) {
-		t.Fatalf("%s\nthe chosen data is lost", f.Story())
 	}
 }

@@ -3,7 +3,6 @@ package sim
 import (
 	"errors"
 	"flag"
-	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -157,11 +156,8 @@ func TestSeeds(t *testing.T) {
 		seed := *first + uint64(ran)
 		f := begin(t, shapeOf(seed))
 		f.check.only, f.check.denied = rule(*only), exemption(*deny)
-		err := f.live()
-		switch fault := knownFault(chosenMix(), seed, err); {
+		switch err := f.live(); {
 		case err == nil:
-		case fault != "" && *seeds > 1: // A single seed is being replayed for its story.
-			fmt.Fprintf(os.Stdout, "!!! KNOWN FAILURE of the simulator's seed %d: %s\n", seed, fault)
 		case *all:
 			t.Errorf("seed %d: %v", seed, err)
 		default:
