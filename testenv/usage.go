@@ -28,6 +28,17 @@ func ResidentBytes(pid int) (int, error) { return statusBytes(pid, "VmRSS:") }
 // PeakResidentBytes returns the highest resident set size that a process has reached.
 func PeakResidentBytes(pid int) (int, error) { return statusBytes(pid, "VmHWM:") }
 
+// PeakAnonymousBytes is PeakResidentBytes without mapped files, such as the program, whose share depends on how the
+// kernel has cached them. The kernel keeps no such peak, so the pages that are mapped now are subtracted.
+func PeakAnonymousBytes(pid int) (int, error) {
+	files, err := statusBytes(pid, "RssFile:")
+	if err != nil {
+		return 0, err
+	}
+	peak, err := PeakResidentBytes(pid)
+	return peak - files, err
+}
+
 func statusBytes(pid int, row string) (int, error) {
 	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	if err != nil {

@@ -25,8 +25,8 @@ type workload struct {
 	c      *testenv.Client
 }
 
-// TestResidentMemory: under steady work a server's resident memory, as the kernel counts it, stays within 1.15 times
-// used_memory plus 30 MiB. Peaks are compared, so no moment between two readings is missed.
+// TestResidentMemory: under steady work a server's anonymous memory, as the kernel counts it, stays within 1.15 times
+// used_memory plus 10 MiB. Peaks are compared, so no moment between two readings is missed.
 func TestResidentMemory(t *testing.T) {
 	for name, work := range map[string]func(workload){
 		"deadlines for all keys": func(w workload) {
@@ -81,10 +81,10 @@ func newWorkload(t *testing.T) workload {
 func (w workload) checkRule() {
 	used, err := strconv.Atoi(testenv.Info(w.t, w.c, "used_memory_peak"))
 	must(w.t, err)
-	resident, err := testenv.PeakResidentBytes(w.server.PID())
+	resident, err := testenv.PeakAnonymousBytes(w.server.PID())
 	must(w.t, err)
 	w.t.Logf("used %d MiB, resident %d MiB", used>>20, resident>>20)
-	if most := used*115/100 + 30<<20; resident > most {
+	if most := used*115/100 + 10<<20; resident > most {
 		w.t.Errorf("%d bytes were resident for %d in use; at most %d may be\n%s", resident, used, most,
 			w.c.Do("INFO", "memory"))
 	}
