@@ -76,12 +76,13 @@ func (s *Series) Files() (names []string, err error) {
 }
 
 // Prune deletes all but the newest keep files. The file written always counts among those, even if the clock was set
-// back.
+// back, so nothing is deleted if it is missing.
 func (s *Series) Prune(keep int, written string) error {
 	others, err := s.Files()
 	others = slices.DeleteFunc(others, func(name string) bool { return name == written })
+	succeeded := func(string) error { return datafile.If(Exists(written)) }
 	for _, name := range others[min(keep-1, len(others)):] {
-		err = errors.Join(err, datafile.Remove(vfs.OS{}, name, datafile.Ordered))
+		err = errors.Join(err, datafile.Remove(vfs.OS{}, name, succeeded))
 	}
 	return err
 }

@@ -20,6 +20,9 @@ func TestPruneDeletesOnlyOlderFilesOfItsSeries(t *testing.T) {
 	}
 	s, err := NewSeries(folder+"/", "a/b")
 	must(t, err)
+	if s.Prune(1, filepath.Join(folder, "missing.rdb")) == nil {
+		t.Error("backups gave way to one that does not exist")
+	}
 	must(t, s.Prune(2, filepath.Join(folder, written)))
 	for name, want := range stays {
 		if got := Exists(filepath.Join(folder, name)); got != want {

@@ -288,7 +288,7 @@ func (b *backup) install(ctx context.Context) error {
 			kept = dumps.KeptName(b.larger)
 		}
 		if os.Link(b.larger, kept) != nil { // Some file systems have no hard links.
-			if err := datafile.Rename(vfs.OS{}, b.larger, kept, datafile.Copied); err != nil {
+			if err := datafile.Rename(vfs.OS{}, b.larger, kept, datafile.CopiedTo(vfs.OS{}, b.larger)); err != nil {
 				return err
 			}
 		}

@@ -22,11 +22,28 @@ type Warrant func(name string) error
 // ErrUnwarranted is the error of an operation whose warrant does not cover the file.
 var ErrUnwarranted = errors.New("the file may hold the only copy of data")
 
-// Ordered is the warrant for a file that an operator or a module has named, itself or by a limit such as --keep.
+// Ordered is the warrant for a file that an operator or a module has named. Such an order holds whatever the file
+// contains, so nothing is left to check here. Instead, tools/tidy lists each use with its order, and refuses others.
 func Ordered(string) error { return nil }
 
-// Copied is the warrant for content that the caller has durably stored elsewhere, unless nobody was promised it.
-func Copied(string) error { return nil }
+// CopiedTo returns the warrant for a file that has been linked or copied to the name duplicate. It refuses if that is
+// missing or shorter. It compares no content, which could take minutes.
+func CopiedTo(fsys vfs.FS, duplicate string) Warrant {
+	return func(name string) error {
+		original, err := fsys.Stat(name)
+		switch {
+		case errors.Is(err, fs.ErrNotExist):
+			return nil
+		case err != nil:
+			return err
+		}
+		copied, err := fsys.Stat(duplicate)
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+		return If(err == nil && copied.Size() >= original.Size() && path.Clean(name) != path.Clean(duplicate))
+	}
+}
 
 // Temporary is the warrant for a file that is still being made. It covers only the names that such files have.
 func Temporary(name string) error {

@@ -47,3 +47,19 @@ func TestOnlyAWarrantDestroysAFile(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAWholeCopyIsAWarrant(t *testing.T) {
+	for duplicate, want := range map[string]error{
+		"whole": nil, "short": ErrUnwarranted, "missing": ErrUnwarranted, "./original": ErrUnwarranted,
+	} {
+		disk := vfs.NewMem()
+		for name, content := range map[string]string{"original": "data", "whole": "data", "short": "dat"} {
+			if err := Write(disk, name, []byte(content), 0o600, Vacant(disk)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if err := Remove(disk, "original", CopiedTo(disk, duplicate)); !errors.Is(err, want) {
+			t.Errorf("with the copy %s: got %v, want %v", duplicate, err, want)
+		}
+	}
+}

@@ -101,9 +101,10 @@ func (f *Files) Duplicate(fsys vfs.FS, folder string, copyLast bool) error {
 	return datafile.Write(fsys, manifest, f.parts.Append(nil), 0o666, datafile.Vacant(fsys))
 }
 
-// RemoveParts deletes the log's parts.
-func (f *Files) RemoveParts(fsys vfs.FS, w datafile.Warrant) (err error) {
+// RemoveParts deletes the log's parts, which Duplicate must have put into the folder duplicate.
+func (f *Files) RemoveParts(fsys vfs.FS, duplicate string) (err error) {
 	for _, p := range f.parts.Parts() {
+		w := datafile.CopiedTo(fsys, path.Join(duplicate, p.Name))
 		err = errors.Join(err, datafile.Remove(fsys, path.Join(path.Dir(f.manifest), p.Name), w))
 	}
 	return err

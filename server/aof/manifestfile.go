@@ -53,7 +53,7 @@ func (l *Log) writeManifest(m *Manifest) error {
 		err = closeErr
 	}
 	if err == nil {
-		err = datafile.Rename(l.o.FS, temp, l.path(l.manifestName()), datafile.Copied)
+		err = datafile.Rename(l.o.FS, temp, l.path(l.manifestName()), l.succeededBy(m))
 	}
 	if err == nil {
 		err = l.o.FS.SyncDir(l.o.Folder)
@@ -62,6 +62,22 @@ func (l *Log) writeManifest(m *Manifest) error {
 		return fmt.Errorf("write the manifest: %w", err)
 	}
 	return nil
+}
+
+// succeededBy returns the warrant for replacing the manifest by next, which must name all present parts, if only as
+// history. A part that it forgot would never be loaded again.
+func (l *Log) succeededBy(next *Manifest) datafile.Warrant {
+	return func(string) error {
+		named := slices.Concat(next.Parts(), next.History)
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		for _, p := range l.mu.manifest.Parts() {
+			if !slices.ContainsFunc(named, func(q Part) bool { return q.Name == p.Name }) {
+				return datafile.ErrUnwarranted
+			}
+		}
+		return nil
+	}
 }
 
 // makeFolder creates the log's folder, durably.

@@ -101,7 +101,7 @@ func (l *Log) move(from, to string) error {
 		if err := fsys.SyncDir(path.Dir(to)); err != nil {
 			return err
 		}
-		if err := datafile.Remove(fsys, from, datafile.Copied); err != nil {
+		if err := datafile.Remove(fsys, from, datafile.CopiedTo(fsys, to)); err != nil {
 			return err
 		}
 	}

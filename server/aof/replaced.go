@@ -127,6 +127,11 @@ func copyFile(fsys vfs.FS, from, to string) error {
 	return errors.Join(err, out.Close())
 }
 
+// amongReplaced is the warrant for the files of a replaced AOF. It does not cover the current one's.
+func amongReplaced(name string) error {
+	return datafile.If(path.Base(path.Dir(path.Dir(name))) == replacedFolder)
+}
+
 // RemoveReplaced removes the folder of an AOF that a rewrite has replaced. The manifest goes first, so that a partly
 // removed folder is not taken for a complete AOF.
 func RemoveReplaced(fsys vfs.FS, folder string) error {
@@ -136,7 +141,7 @@ func RemoveReplaced(fsys vfs.FS, folder string) error {
 	}
 	for _, name := range names {
 		if err == nil {
-			err = datafile.Remove(fsys, path.Join(folder, name), datafile.Ordered)
+			err = datafile.Remove(fsys, path.Join(folder, name), amongReplaced)
 		}
 	}
 	if err != nil {

@@ -44,7 +44,7 @@ func (r *replay) beforeCut(p aof.Part, at int64, torn bool) error {
 	r.isSetAside = true
 	files, err := s.appending.log.Files()
 	if err == nil {
-		err = s.keepLog(files, true)
+		_, err = s.keepLog(files, true)
 	}
 	return s.cannotSetAside(err)
 }
@@ -115,11 +115,12 @@ func (s *Storage) keepIgnoredLog(folder, name string) error {
 	if !applies {
 		return nil
 	}
+	kept := ""
 	if err == nil {
-		err = s.keepLog(files, false)
+		kept, err = s.keepLog(files, false)
 	}
 	if err == nil && strays { // A new AOF would append to a stray increment, and the next start would replay both.
-		return files.RemoveParts(s.fs, datafile.Copied)
+		return files.RemoveParts(s.fs, kept)
 	}
 	return s.cannotSetAside(err)
 }
@@ -167,16 +168,17 @@ func (s *Storage) keepDump(name string, reason rule.Reason) (item string, err er
 	})
 }
 
-// keepLog sets an AOF aside. With copyLast, its last part may be changed afterwards.
-func (s *Storage) keepLog(files *aof.Files, copyLast bool) error {
+// keepLog sets an AOF aside, and returns the item's folder. With copyLast, its last part may be changed afterwards.
+func (s *Storage) keepLog(files *aof.Files, copyLast bool) (kept string, err error) {
 	copied := int64(0)
 	if copyLast {
 		copied = files.LastBytes
 	}
-	_, err := s.keepFiles(rule.Unloaded, setaside.Log, files.Bytes, copied, func(folder string) error {
+	_, err = s.keepFiles(rule.Unloaded, setaside.Log, files.Bytes, copied, func(folder string) error {
+		kept = folder
 		return files.Duplicate(s.keeper.Folder().FS, folder, copyLast)
 	})
-	return err
+	return kept, err
 }
 
 // keepFiles preserves data files that were not loaded, as a [setaside.Item] whose folder fill populates. bytes is the

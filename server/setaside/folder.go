@@ -127,20 +127,38 @@ func (f Folder) Add(note Note, fill func(folder string) error) (name string, err
 		func() error { return f.FS.SyncDir(folder) },
 		func() error { return fill(folder) },
 		func() error { return errors.Join(f.FS.SyncDir(folder), f.FS.SyncDir(f.path()), f.FS.SyncDir(f.Dir)) },
-		func() error { return f.renameNote(name, unfinishedNote, NoteFile) },
+		func() error { return f.publish(name) },
 		func() error { return f.FS.SyncDir(folder) },
 	}
 	for _, step := range steps {
 		if err := step(); err != nil {
-			_ = f.remove(name, datafile.Copied) // The next Sweep removes any leftovers.
+			_ = f.withdraw(name) // This fails unless the item was already published.
+			_ = f.remove(name)   // The next Sweep removes any leftovers.
 			return "", err
 		}
 	}
 	return name, nil
 }
 
-func (f Folder) renameNote(item, from, to string) error {
-	return datafile.Rename(f.FS, f.path(item, from), f.path(item, to), datafile.Copied)
+// publish makes an item appear in the list.
+func (f Folder) publish(item string) error {
+	return datafile.Rename(f.FS, f.path(item, unfinishedNote), f.path(item, NoteFile), f.unlisted(item))
+}
+
+// withdraw takes an item off the list, which turns its files into leftovers.
+func (f Folder) withdraw(item string) error {
+	return datafile.Rename(f.FS, f.path(item, NoteFile), f.path(item, unfinishedNote), datafile.Ordered)
+}
+
+// unlisted returns the warrant for the files of an item that is being made or deleted.
+func (f Folder) unlisted(item string) datafile.Warrant {
+	return func(string) error {
+		_, err := f.FS.Stat(f.path(item, NoteFile))
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil
+		}
+		return cmp.Or(err, datafile.ErrUnwarranted)
+	}
 }
 
 // WriteFile makes a new file of an item, and syncs it.
@@ -163,13 +181,13 @@ func (f Folder) Delete(name string) error {
 	case isReplaced(name):
 		return aof.RemoveReplaced(f.FS, it.Path)
 	}
-	if err := f.renameNote(name, NoteFile, unfinishedNote); err != nil {
+	if err := f.withdraw(name); err != nil {
 		return err
 	}
 	if err := f.FS.SyncDir(f.path(name)); err != nil {
 		return err
 	}
-	return f.remove(name, datafile.Ordered)
+	return f.remove(name)
 }
 
 // Sweep removes what a crash has left of items that were being made or deleted.
@@ -177,7 +195,7 @@ func (f Folder) Sweep() error {
 	names, err := f.names(unfinishedNote)
 	for _, name := range names {
 		if !f.has(name, NoteFile) {
-			err = errors.Join(err, f.remove(name, datafile.Copied))
+			err = errors.Join(err, f.remove(name))
 		}
 	}
 	return err
@@ -185,7 +203,8 @@ func (f Folder) Sweep() error {
 
 // remove deletes an item's folder. The file unfinishedNote goes last, since it marks the other files as leftovers for
 // Sweep.
-func (f Folder) remove(name string, w datafile.Warrant) error {
+func (f Folder) remove(name string) error {
+	w := f.unlisted(name)
 	files, err := f.FS.ReadDir(f.path(name))
 	for _, file := range files {
 		if file != unfinishedNote {

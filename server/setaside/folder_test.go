@@ -127,3 +127,14 @@ func TestNamesLeadNowhereElse(t *testing.T) {
 		t.Errorf("deleting the dir: %v", err)
 	}
 }
+
+func TestListedItemIsNoLeftover(t *testing.T) {
+	f := Folder{FS: vfs.NewMem(), Dir: "dir"}
+	name, err := f.Add(Note{}, func(folder string) error { return WriteFile(f.FS, folder+"/"+DumpFile, []byte("data")) })
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := f.remove(name); err == nil || !f.has(name, DumpFile) {
+		t.Errorf("the item's files are removed: %v", err)
+	}
+}

@@ -27,7 +27,26 @@ var writersOfNoData = []string{
 	"server/modhost/gen/main.go", // generated code
 }
 
-// checkFileGate reports code of the server, the check tools and the tasks that can destroy a file past fileGate.
+// uncheckedWarrant is the one warrant of fileGate that never refuses.
+const uncheckedWarrant = "Ordered"
+
+// fileOrders has the order behind each use of uncheckedWarrant, by source file. Any other use needs a warrant that
+// checks something.
+var fileOrders = map[string][]string{
+	"cli/clusters/backup.go":            {"--cluster backup, for the dumps", "--cluster backup, for the layout"},
+	"cli/console/transfer.go":           {"--rdb and --functions-rdb"},
+	"cli/dumps/draft.go":                {"a task's output file"},
+	"cmd/internal/checkrdb/checkrdb.go": {"--output"},
+	"server/aof/check.go":               {"--fix and --truncate-to-timestamp"},
+	"server/persist/recovering.go":      {"a recovery's output file"},
+	"server/persist/replace.go":         {"rdb-del-sync-files"},
+	"server/persist/saving.go":          {"a module's RdbSave"},
+	"server/primary/primary.go":         {"rdb-del-sync-files"},
+	"server/setaside/folder.go":         {"the deletion of an item", "the deletion of the discarded dump"},
+}
+
+// checkFileGate reports code of the server, the check tools and the tasks that can destroy a file past fileGate, or
+// through it on an order that fileOrders lacks.
 func checkFileGate(untyped *tree) (out []finding) {
 	t, err := untyped.typed()
 	if err != nil {
@@ -37,10 +56,20 @@ func checkFileGate(untyped *tree) (out []finding) {
 		if f.test || !handlesData(f.dir) || slices.Contains(writersOfNoData, f.path) {
 			continue
 		}
+		orders := 0
 		f.inspect(func(n ast.Node) {
 			name, _ := n.(*ast.Ident)
 			used := t.info.Uses[name]
-			if used != nil && used.Pkg() != nil && slices.Contains(fileDestroyers[used.Pkg().Path()], used.Name()) {
+			if used == nil || used.Pkg() == nil {
+				return
+			}
+			if used.Pkg().Path() == module+"/"+fileGate && used.Name() == uncheckedWarrant {
+				orders++
+				if orders > len(fileOrders[f.path]) {
+					out = append(out, t.at(f, n.Pos(), "%s checks nothing, and no order is listed for it", used.Name()))
+				}
+			}
+			if slices.Contains(fileDestroyers[used.Pkg().Path()], used.Name()) {
 				out = append(out, t.at(f, n.Pos(), "%s destroys a file past %s", used.Name(), fileGate))
 			}
 		})

@@ -22,6 +22,16 @@ func a(l log) { l.Remove("base") }`, []string{
 			"cli/tasks/a.go:3: Rename" + past, "cli/tasks/a.go:4: Truncate" + past, "cli/tasks/a.go:5: O_TRUNC" + past,
 			"server/aof/a.go:4: Remove" + past,
 		}},
+		{"an order that is not listed", checkFileGate, `-- internal/datafile/a.go --
+package datafile
+func Ordered(string) error { return nil }
+-- server/aof/check.go --
+package aof
+import "valkey/internal/datafile"
+var listed = datafile.Ordered
+var further = datafile.Ordered`, []string{
+			"server/aof/check.go:4: Ordered checks nothing, and no order is listed for it",
+		}},
 		{"namesakes, and files without data", checkFileGate, `-- server/a.go --
 package server
 import "bytes"
