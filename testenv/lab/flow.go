@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"os/exec"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -45,6 +46,7 @@ func (h *Host) sockets(filter ...string) (sockets []Socket, err error) {
 			pid, _ := strconv.Atoi(match[1]) // The pattern admits only digits.
 			s.Owners = append(s.Owners, pid)
 		}
+		s.Owners = slices.Compact(slices.Sorted(slices.Values(s.Owners))) // ss names a process once for each descriptor.
 		sockets = append(sockets, s)
 	}
 	return sockets, nil
