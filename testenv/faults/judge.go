@@ -122,7 +122,8 @@ func (j judge) worse(r result, reference string, theirs []result) (found []findi
 			worst.Errors = append(worst.Errors, other.Clients[i].Errors...)
 		}
 		a := allowance{
-			lost: worseFactor * worst.Lost, doubled: worseFactor * worst.Doubled, pause: worseFactor*worst.Pause + j.recoveryTime,
+			lost: worseFactor * worst.Lost, doubled: worseFactor * worst.Doubled,
+			pause: worseFactor*worst.Pause + j.recoveryTime,
 		}
 		if len(worst.Errors) > 0 {
 			a.errors = unlimited // Their number says only how quickly a client was refused.

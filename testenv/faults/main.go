@@ -50,7 +50,7 @@ func main() {
 	flag.StringVar(&o.cache, "cache", ".faults/cache", "where results are kept between runs")
 	flag.StringVar(&o.only, "only", "", "patterns of cells, with blanks between them, such as 'disk-* cut/primary,all/3s'")
 	flag.Var(&o.share, "part", part.Usage)
-	flag.IntVar(&o.parallel, "parallel", sitesPerCore*runtime.NumCPU(), "our fleets that run at once, beside more of stock")
+	flag.IntVar(&o.parallel, "parallel", sitesPerCore*runtime.NumCPU(), "our fleets that run at once, beside stock's")
 	flag.BoolVar(&o.list, "list", false, "print the cells, and run nothing")
 	flag.BoolVar(&o.resume, "resume", false, "take the results of -bin from the cache too, if it has not changed")
 	flag.Parse()

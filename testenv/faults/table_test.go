@@ -27,7 +27,9 @@ func TestKnownFailures(t *testing.T) {
 	if _, err := parseKnown(knownText); err != nil {
 		t.Error(err)
 	}
-	for _, text := range []string{"\nalways cut */lost", "a:\noften cut */lost", "a:\nalways cut", "a:\nalways cot */lost"} {
+	for _, text := range []string{
+		"\nalways cut */lost", "a:\noften cut */lost", "a:\nalways cut", "a:\nalways cot */lost",
+	} {
 		if _, err := parseKnown(text); err == nil || !strings.HasPrefix(err.Error(), "known.txt:2: ") {
 			t.Errorf("%q: got %v", text, err)
 		}

@@ -74,10 +74,10 @@ func (d *deployment) remoteVictim(target string) *node {
 
 func kill(n *node) fault {
 	pid := n.process()
-	restart := func() error {
+	restart := lab.Repair(func() error {
 		n.restart()
 		return nil
-	}
+	})
 	return fault{n.name, func() (lab.Repair, error) { return restart, syscall.Kill(pid, syscall.SIGKILL) }}
 }
 

@@ -42,7 +42,9 @@ const workRow = "%-8s  %-26s %7v %v %10v %11v\n"
 func TestRoleUnderHeavyWork(t *testing.T) {
 	d := installExactlyOnce(t, nil)
 	d.awaitWhole()
-	w := &heavyWork{deployment: d, results: map[string][]traffic.Outcome{}, firstEpoch: d.epoch(), lastSyncs: map[*node]int{}}
+	w := &heavyWork{
+		deployment: d, results: map[string][]traffic.Outcome{}, firstEpoch: d.epoch(), lastSyncs: map[*node]int{},
+	}
 	w.newFullSyncs()
 	w.client = redis.NewClient(d.front.options())
 	defer w.client.Close()
