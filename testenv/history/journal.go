@@ -2,6 +2,7 @@ package history
 
 import (
 	"slices"
+	"strconv"
 	"time"
 )
 
@@ -15,6 +16,9 @@ type Journal struct {
 
 // Period is a time interval, measured from the start of the run.
 type Period struct{ From, Until time.Duration }
+
+// Length returns how long the period lasts.
+func (p Period) Length() time.Duration { return p.Until - p.From }
 
 // Write adds a number to the collection.
 type Write struct {
@@ -91,4 +95,27 @@ func (j Journal) Audit(final []int64) Findings {
 		}
 	}
 	return f
+}
+
+// ParseNumbers converts the members of a collection for [Journal.Audit].
+func ParseNumbers(members []string) (numbers []int64, err error) {
+	for _, member := range members {
+		number, err := strconv.ParseInt(member, 10, 64)
+		if err != nil {
+			return nil, err
+		}
+		numbers = append(numbers, number)
+	}
+	return numbers, nil
+}
+
+// LongestGap returns the longest period between two successive moments, which may be given in any order.
+func LongestGap(moments []time.Duration) (longest Period) {
+	moments = slices.Sorted(slices.Values(moments))
+	for i := 1; i < len(moments); i++ {
+		if gap := (Period{moments[i-1], moments[i]}); gap.Length() > longest.Length() {
+			longest = gap
+		}
+	}
+	return longest
 }
