@@ -41,6 +41,11 @@ func (d *Disk) Format(bytes int64) error {
 	return d.mount()
 }
 
+// FormatInMemory is like Format, but mounts a tmpfs, which gives files all of its bytes. It can only be filled.
+func (d *Disk) FormatInMemory(bytes int64) error {
+	return errors.Join(os.MkdirAll(d.Dir, 0o755), unix.Mount("lab", d.Dir, "tmpfs", 0, fmt.Sprint("size=", bytes)))
+}
+
 // mount turns off ext4's safety nets for programs that forget to fsync: the commit every five seconds, and the flush of
 // a file that replaces another.
 func (d *Disk) mount() error {

@@ -42,7 +42,7 @@ type Service struct {
 // NewService returns a service that has not been started. Its output goes to name.log in the host's folder.
 func (h *Host) NewService(name string, command ...string) *Service {
 	return &Service{
-		Process: testenv.Process{Name: h.Name + "/" + name, LogFile: h.Path(name + ".log"), Enter: h.Run},
+		Process: testenv.Process{Name: h.Name + "-" + name, LogFile: h.Path(name + ".log"), Enter: h.Run},
 		Command: command, StopMax: testenv.Patience,
 	}
 }
@@ -98,6 +98,21 @@ func (s *Service) End(signal syscall.Signal) (inTime bool) {
 // Kill is End with SIGKILL.
 func (s *Service) Kill() { s.End(syscall.SIGKILL) }
 
+// Freeze stops the program, if it runs, until Thaw or Kill.
+func (s *Service) Freeze() { s.Signal(syscall.SIGSTOP) }
+
+// Thaw lets a frozen program continue.
+func (s *Service) Thaw() { s.Signal(syscall.SIGCONT) }
+
+// AwaitReady repeats try until it succeeds. It fails at once if the program has ended.
+func (s *Service) AwaitReady(ctx context.Context, try func() error) error {
+	err := s.whileRunning(ctx, try)
+	if !s.Running() {
+		return fmt.Errorf("%s has exited:\n%s", s.Name, s.LogTail())
+	}
+	return err
+}
+
 // Confine makes later runs start in a cgroup with a memory limit. Call release once the service has ended.
 func (s *Service) Confine(bytes int) (release func() error, err error) {
 	group, err := testenv.NewMemoryGroup(bytes)
@@ -115,7 +130,7 @@ func (s *Service) Confine(bytes int) (release func() error, err error) {
 func (s *Service) ShiftClock(ahead time.Duration) error {
 	s.clockShift = ahead
 	// A start can return before the kernel has mapped the new program's vDSO.
-	return s.whileRunning(func() error { return s.Process.ShiftClock(ahead) })
+	return s.whileRunning(context.Background(), func() error { return s.Process.ShiftClock(ahead) })
 }
 
 // DelayFsyncs makes every fsync take longer, also in later runs. Zero ends that. It needs strace.
@@ -131,7 +146,7 @@ func (s *Service) DelayFsyncs(delay time.Duration) error {
 		return err
 	}
 	s.tracer = tracer
-	return s.whileRunning(func() error {
+	return s.whileRunning(context.Background(), func() error {
 		status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", s.PID()))
 		if strings.Contains(string(status), "TracerPid:\t0\n") {
 			return errors.New("strace has not attached")
@@ -149,8 +164,8 @@ func (s *Service) detachTracer() {
 }
 
 // whileRunning repeats try until it succeeds, or the program has ended.
-func (s *Service) whileRunning(try func() error) error {
-	return testenv.Poll(context.Background(), testenv.Patience, func() error {
+func (s *Service) whileRunning(ctx context.Context, try func() error) error {
+	return testenv.Poll(ctx, testenv.Patience, func() error {
 		if !s.Running() {
 			return nil
 		}
