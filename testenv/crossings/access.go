@@ -7,13 +7,12 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"path/filepath"
-	"strings"
 	"time"
 
 	"valkey/testenv"
 	"valkey/testenv/ha"
 	"valkey/testenv/lab"
+	"valkey/testenv/traffic"
 )
 
 const (
@@ -27,19 +26,7 @@ const (
 )
 
 // command holds strings and integers, as testenv.AppendCommand takes them.
-type command []any
-
-// replyError is an error reply.
-type replyError string
-
-func (e replyError) Error() string { return string(e) }
-
-// errorCode returns the first word of an error reply, or "" for other errors.
-func errorCode(err error) string {
-	reply, _ := errors.AsType[replyError](err)
-	code, _, _ := strings.Cut(string(reply), " ")
-	return code
-}
+type command = []any
 
 // certificateLife keeps certificates valid when the clocks are stepped, forward or back.
 const certificateLife = 24 * time.Hour
@@ -86,12 +73,14 @@ func (a *access) cliOptions() []string {
 func (a *access) newProcess(h *lab.Host, kind, program string, port int) (*process, error) {
 	addr := fmt.Sprintf("%v:%d", h.IP, port)
 	dial := func(limit time.Duration) (*testenv.Client, error) { return a.dial(addr, limit) }
-	name, stem := h.Name+"/"+kind, filepath.Join(h.Dir, kind)
-	p := &process{stem: stem, program: program, node: &ha.Node{Name: name, Addr: addr, Dial: dial},
-		child: testenv.Process{Name: name, LogFile: stem + ".log", Enter: h.Run}}
+	file := h.Path(kind + ".conf")
+	p := &process{Service: h.NewService(kind, program, file), configFile: file}
+	p.node = &ha.Node{Name: p.Name, Addr: addr, Dial: dial}
+	p.Dir = h.Path(kind + "-data")
+	p.StopMax = stopMax
 	user := fmt.Sprintf("user %[1]s on >%[1]s ~* &* +@all\n", tester)
 	base := a.base["valkey-"+kind]
-	return p, errors.Join(os.Mkdir(p.dataDir(), 0o755), p.configure(base+a.listenConfig(port)+user))
+	return p, errors.Join(os.Mkdir(p.Dir, 0o755), p.configure(base+a.listenConfig(port)+user))
 }
 
 func (a *access) dial(addr string, limit time.Duration) (*testenv.Client, error) {
@@ -111,33 +100,11 @@ func (a *access) dial(addr string, limit time.Duration) (*testenv.Client, error)
 		conn = secure
 	}
 	client := testenv.NewClient(conn)
-	if _, err := exchange(client, limit, command{"AUTH", tester, tester}); err != nil {
+	if _, err := traffic.Exchange(client, limit, command{"AUTH", tester, tester}); err != nil {
 		client.Close()
 		return nil, err
 	}
 	return client, nil
-}
-
-// exchange sends commands together, and reads their replies up to the first error.
-func exchange(c *testenv.Client, limit time.Duration, commands ...command) (replies []any, err error) {
-	var request []byte
-	for _, words := range commands {
-		request = testenv.AppendCommand(request, words...)
-	}
-	if err := c.Send(request); err != nil {
-		return nil, err
-	}
-	for range commands {
-		reply, err := c.ReadWithin(limit)
-		if err != nil {
-			return nil, err
-		}
-		if text, isError := reply.(testenv.Error); isError {
-			return nil, replyError(text)
-		}
-		replies = append(replies, reply)
-	}
-	return replies, nil
 }
 
 // pipeline sends commands to the process over a new connection, and returns their replies.
@@ -145,7 +112,7 @@ func (p *process) pipeline(limit time.Duration, commands ...command) (replies []
 	c, err := p.node.Dial(limit)
 	if err == nil {
 		defer c.Close()
-		replies, err = exchange(c, limit, commands...)
+		replies, err = traffic.Exchange(c, limit, commands...)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", p.node.Name, err)
@@ -168,12 +135,4 @@ func (p *process) ask(words ...any) (string, error) {
 	return fmt.Sprint(replies...), err
 }
 
-func (p *process) info() (map[string]string, error) {
-	text, err := p.ask("INFO")
-	fields := map[string]string{}
-	for line := range strings.Lines(text) {
-		name, field, _ := strings.Cut(strings.TrimSpace(line), ":")
-		fields[name] = field
-	}
-	return fields, err
-}
+func (p *process) info() (map[string]string, error) { return ha.Info(p.node) }

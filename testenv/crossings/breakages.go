@@ -121,7 +121,7 @@ func sending(words command) processAction {
 }
 
 func kill(_ *trial, p *process) error {
-	p.stop(syscall.SIGKILL)
+	p.Kill()
 	return nil
 }
 
@@ -140,8 +140,8 @@ func userRule(user string, rules ...any) action {
 func renaming(name string) action {
 	return func(t *trial, struck []*machine) error {
 		for _, m := range struck {
-			m.server.stop(syscall.SIGTERM)
-			if err := errors.Join(m.server.configure("rename-command "+name+" hidden\n"), m.server.start()); err != nil {
+			m.server.End(syscall.SIGTERM)
+			if err := errors.Join(m.server.configure("rename-command "+name+" hidden\n"), m.server.Start()); err != nil {
 				return err
 			}
 			if err := t.await(patience, m.isLinked); err != nil {

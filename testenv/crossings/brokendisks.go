@@ -4,7 +4,6 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"syscall"
 	"time"
 )
 
@@ -21,47 +20,27 @@ var (
 )
 
 func giveServerDisk(t *trial, server *process) error {
-	server.mayGiveUp = t.persistence == aofAlways // As in Valkey, it exits if it cannot log a write.
+	if t.persistence == aofAlways {
+		server.allowGivingUp() // As in Valkey, it exits if it cannot log a write.
+	}
 	return errors.Join(t.formatDisk(diskOf(server)), server.configure("replica-ignore-disk-write-errors yes\n"))
 }
 
 // giveSentinelDisk runs a sentinel from a copy of its configuration file on a new disk, since it keeps the group's log
 // beside that file.
 func giveSentinelDisk(t *trial, sentinel *process) error {
-	config, err := os.ReadFile(sentinel.stem + ".conf")
+	config, err := os.ReadFile(sentinel.configFile)
 	if err := errors.Join(err, t.formatDisk(diskOf(sentinel))); err != nil {
 		return err
 	}
-	path := filepath.Join(sentinel.dataDir(), "sentinel.conf")
-	sentinel.arguments = []string{path}
+	path := filepath.Join(sentinel.Dir, "sentinel.conf")
+	sentinel.Command[1] = path
 	return os.WriteFile(path, config, 0o644)
 }
 
-// abortDisk makes a disk read-only, also for open files, as the kernel does after a storage error.
-func abortDisk(_ *trial, p *process) error {
-	return runTool("mount", "-o", "remount,abort", p.dataDir())
-}
+func abortDisk(_ *trial, p *process) error { return diskOf(p).Abort() }
 
-// exhaustDisk takes the last blocks by writing, because the count of free blocks is inexact while the process writes.
-func exhaustDisk(_ *trial, p *process) error {
-	const lastBytes = 1 << 20
-	d := diskOf(p)
-	if err := errors.Join(d.sync(), d.cramp(lastBytes)); err != nil {
-		return err
-	}
-	filler, err := appendTo(d.filler())
-	if err != nil {
-		return err
-	}
-	defer filler.Close()
-	for page := make([]byte, os.Getpagesize()); err == nil; {
-		_, err = filler.Write(page)
-	}
-	if errors.Is(err, syscall.ENOSPC) {
-		return nil
-	}
-	return err
-}
+func exhaustDisk(_ *trial, p *process) error { return diskOf(p).Fill() }
 
-// hangDisk holds every fsync. A frozen file system would leave processes that cannot be killed if the run were.
-func hangDisk(t *trial, p *process) error { return t.delayFsyncsOf(p, hangTime) }
+// hangDisk holds every fsync. On a frozen file system, the trial could not kill the process.
+func hangDisk(_ *trial, p *process) error { return p.DelayFsyncs(hangTime) }

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"syscall"
 	"time"
 
 	"valkey/testenv/ha"
@@ -77,7 +76,7 @@ func dropOneWay(from, to *machine) error {
 func dropBothWays(a, b *machine) error { return errors.Join(dropOneWay(a, b), dropOneWay(b, a)) }
 
 func joinSentinelGroup(_ *trial, sentinel *process) error {
-	sentinel.wrapper = []string{"setpriv", fmt.Sprint("--regid=", sentinelGroup), "--keep-groups", "--pdeathsig=keep"}
+	sentinel.Wrapper = []string{"setpriv", fmt.Sprint("--regid=", sentinelGroup), "--keep-groups", "--pdeathsig=keep"}
 	return nil
 }
 
@@ -88,11 +87,11 @@ func cutFromReplicas(t *trial, struck []*machine) error {
 
 func stallSentinels(t *trial, struck []*machine) error {
 	for _, m := range struck {
-		m.sentinel.child.Signal(syscall.SIGSTOP)
+		m.sentinel.Freeze()
 	}
 	pause(t.ctx, tiltPause)
 	for _, m := range struck {
-		m.sentinel.child.Signal(syscall.SIGCONT)
+		m.sentinel.Thaw()
 	}
 	return nil
 }

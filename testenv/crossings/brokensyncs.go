@@ -3,7 +3,6 @@ package main
 import (
 	"errors"
 	"fmt"
-	"syscall"
 )
 
 const (
@@ -35,15 +34,15 @@ func resyncing(tries int, harm processAction) action {
 	return func(t *trial, struck []*machine) error {
 		replica := struck[0]
 		before, err := fullSyncs(t.first.server)
-		replica.server.child.Signal(syscall.SIGSTOP)
+		replica.server.Freeze()
 		err = errors.Join(err, t.outrun(replica), harm(t, replica.server))
-		replica.server.child.Signal(syscall.SIGCONT)
+		replica.server.Thaw()
 		if err != nil {
 			return err
 		}
 		return t.await(patience, func() error {
 			now, err := fullSyncs(t.first.server)
-			if err == nil && now-before < tries && replica.server.running() {
+			if err == nil && now-before < tries && replica.server.Running() {
 				return fmt.Errorf("the primary has begun %d of %d full syncs", now-before, tries)
 			}
 			return err
@@ -55,7 +54,7 @@ func spare(*trial, *process) error { return nil }
 
 func crampDisk(_ *trial, server *process) error {
 	d := diskOf(server)
-	return errors.Join(d.sync(), d.cramp(crampedBytes))
+	return errors.Join(d.Sync(), d.Cramp(crampedBytes))
 }
 
 // overflowSyncBuffer makes a full sync from any server so slow that the clients' writes exceed the output buffer limit

@@ -87,7 +87,7 @@ func keysInDatabase(server *process) (keys int, err error) {
 
 func keptOn(copies []*machine, count func(server *process) (int, error)) error {
 	for _, m := range copies {
-		if m.server.starts > 1 || !m.server.running() {
+		if m.server.Starts > 1 || !m.server.Running() {
 			continue
 		}
 		keys, err := count(m.server)
@@ -150,7 +150,7 @@ func (t *trial) audit(recovered time.Duration) {
 	if t.keepsWrites() {
 		promisedFrom = 0
 	}
-	t.check(checkLoss, auditJournal(t.clients.journal(), slices.Concat(final.journal, t.replaced), promisedFrom))
+	t.check(checkLoss, auditJournal(t.clients.Writes(), slices.Concat(final.journal, t.replaced), promisedFrom))
 	if t.dropsAbandoned() {
 		t.check(checkDoubling, auditHeld(executed(t.clients.repeater.attempts, final.journal), t.held))
 	}

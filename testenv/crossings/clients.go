@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"valkey/testenv"
 	"valkey/testenv/history"
+	"valkey/testenv/traffic"
 )
 
 const (
@@ -23,35 +23,25 @@ const (
 	serviceWrites = 5
 )
 
-// refusals are the codes which promise that a command was not executed.
-var refusals = []string{
-	"READONLY", "NOSYNCREPLICAS", "NOREPLICAS", "LOADING", "OOM", "MOVED", "CLUSTERDOWN", "SLOTDOWN",
-}
-
 // clients add unique numbers to the journal set, and generate the feature's traffic. They never send a number twice,
 // and stay with a server until a request fails, so they keep writing to a primary that is cut off.
 type clients struct {
-	t          *trial
-	cancel     context.CancelFunc
-	running    sync.WaitGroup
-	lastNumber atomic.Int64
+	history.Recorder
+	t       *trial
+	cancel  context.CancelFunc
+	running sync.WaitGroup
 	// trafficServed is set once a command of the feature's traffic has succeeded, which proves that the feature was in
 	// use.
 	trafficServed atomic.Bool
 	// ballast holds the requests from [testenv.Ballast] that precede each batch. It is read-only once the clients run.
 	ballast [][]byte
-	// sessions are the clients of the front port. Each belongs to its goroutine until the clients stop.
-	sessions []*session
 	// repeater runs only in the manners that repeat. It belongs to its goroutine until the clients stop.
 	repeater repeater
-
-	mu     sync.Mutex
-	writes []history.Write
 }
 
 func startClients(t *trial) (*clients, error) {
 	ctx, cancel := context.WithCancel(t.ctx)
-	c := &clients{t: t, cancel: cancel}
+	c := &clients{Recorder: history.Recorder{Began: t.began}, t: t, cancel: cancel}
 	if err := t.await(patience, c.prepareManner); err != nil {
 		cancel()
 		return nil, err
@@ -68,19 +58,12 @@ func startClients(t *trial) (*clients, error) {
 		c.repeater = repeater{clients: c, window: window}
 		c.running.Go(func() { c.repeater.run(ctx) })
 	}
-	if t.front != nil {
-		for i := range sessionCount {
-			s := &session{key: key("session", i)}
-			c.sessions = append(c.sessions, s)
-			c.running.Go(func() { s.run(ctx, t) })
-		}
-	}
 	if t.feature.traffic != nil {
 		n := 0
 		c.running.Go(func() {
 			c.repeat(ctx, trafficPause, func(conn *testenv.Client) error {
 				n++
-				_, err := exchange(conn, askMax, t.feature.traffic(n))
+				_, err := traffic.Exchange(conn, askMax, t.feature.traffic(n))
 				if err == nil {
 					c.trafficServed.Store(true)
 				}
@@ -121,39 +104,10 @@ func (c *clients) repeat(ctx context.Context, every time.Duration, request func(
 
 // add makes one tracked write: it adds a unique number to the journal set, and records the outcome.
 func (c *clients) add(conn *testenv.Client) error {
-	w := c.begin()
-	_, err := exchange(conn, askMax, command{cmp.Or(c.t.feature.add, "SADD"), journalKey, w.Number})
-	c.end(w, err)
+	w := c.Begin()
+	_, err := traffic.Exchange(conn, askMax, command{cmp.Or(c.t.feature.add, "SADD"), journalKey, w.Number})
+	c.End(w, err)
 	return err
-}
-
-// begin returns the record of a new write that the audit will track, with the next unique number and the current time.
-func (c *clients) begin() history.Write {
-	return history.Write{Number: c.lastNumber.Add(1), Span: history.Span{Call: c.t.now()}}
-}
-
-// end records a tracked write as acknowledged, refused or unknown, according to err, and returns the record.
-func (c *clients) end(w history.Write, err error) history.Write {
-	w.Return = c.t.now()
-	switch {
-	case err == nil:
-		w.Outcome = history.Acknowledged
-	case slices.Contains(refusals, errorCode(err)):
-		w.Outcome = history.Refused
-	default:
-		w.Outcome = history.Unknown
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.writes = append(c.writes, w)
-	return w
-}
-
-// journal returns the writes that have ended so far.
-func (c *clients) journal() []history.Write {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return slices.Clone(c.writes)
 }
 
 // tryService returns an error unless a new client can write and read.
@@ -168,6 +122,6 @@ func (c *clients) tryService() error {
 			return err
 		}
 	}
-	_, err = exchange(conn, askMax, command{"SCARD", journalKey})
+	_, err = traffic.Exchange(conn, askMax, command{"SCARD", journalKey})
 	return err
 }

@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"valkey/testenv/history"
@@ -25,7 +24,7 @@ func (c costs) String() string {
 
 // countCosts sets t.costs, once the fleet has recovered and the clients have stopped.
 func (t *trial) countCosts(final contents) error {
-	writes := t.clients.journal()
+	writes := t.clients.Writes()
 	c := costs{lostWrites: len(history.Journal{Writes: writes}.Audit(final.journal).Lost), outage: longestOutage(writes)}
 	c.doubledWrites, c.doublings = countDoubles(executed(t.clients.repeater.attempts, final.journal))
 	for n := range oldKeys {
@@ -34,7 +33,7 @@ func (t *trial) countCosts(final contents) error {
 		}
 	}
 	for _, p := range t.processes() {
-		if p.exited {
+		if len(p.Deaths) > 0 {
 			c.exits++
 		}
 	}
@@ -62,16 +61,12 @@ func countDoubles(ran []attempt) (writes, connections int) {
 	return writes, len(doubling)
 }
 
-func longestOutage(writes []history.Write) (longest time.Duration) {
+func longestOutage(writes []history.Write) time.Duration {
 	var times []time.Duration
 	for _, w := range writes {
 		if w.Outcome == history.Acknowledged {
 			times = append(times, w.Return)
 		}
 	}
-	slices.Sort(times)
-	for i := 1; i < len(times); i++ {
-		longest = max(longest, times[i]-times[i-1])
-	}
-	return longest
+	return history.LongestGap(times).Length()
 }

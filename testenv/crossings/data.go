@@ -7,7 +7,8 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
-	"strconv"
+
+	"valkey/testenv/history"
 )
 
 const (
@@ -163,21 +164,10 @@ func (c *contents) readKeys(server *process, names []string) error {
 		}
 		c.sums[name] = checksum(parts...)
 		if name == journalKey {
-			c.journal, err = parseNumbers(parts)
+			c.journal, err = history.ParseNumbers(parts)
 		}
 	}
 	return err
-}
-
-func parseNumbers(members []string) (numbers []int64, err error) {
-	for _, member := range members {
-		number, err := strconv.ParseInt(member, 10, 64)
-		if err != nil {
-			return nil, err
-		}
-		numbers = append(numbers, number)
-	}
-	return numbers, nil
 }
 
 func readCommand(kind, name string) command {

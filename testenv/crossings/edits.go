@@ -32,14 +32,14 @@ func addLeaver(t *trial) (err error) {
 func restartEdited(t *trial) error {
 	copies := t.copies
 	for _, m := range copies {
-		if err := editFile(m.server.stem + ".conf"); err != nil {
+		if err := editFile(m.server.configFile); err != nil {
 			return err
 		}
 	}
 	for _, m := range copies {
 		t.say("restarting %s", m.Name)
-		m.server.stop(syscall.SIGTERM)
-		if err := m.server.start(); err != nil || !t.recovers("after the restart of "+m.Name) {
+		m.server.End(syscall.SIGTERM)
+		if err := m.server.Start(); err != nil || !t.recovers("after the restart of "+m.Name) {
 			return err
 		}
 		var undone []string

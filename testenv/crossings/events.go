@@ -6,7 +6,6 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"syscall"
 
 	"valkey/internal/slot"
 	"valkey/testenv/ha"
@@ -126,13 +125,13 @@ func (c crossing) isSteady() bool { return !c.state.fault && !c.state.isMove() }
 func hasSentinels(c crossing) bool { return c.mode != cluster }
 
 func killPrimary(t *trial) error {
-	t.first.server.stop(syscall.SIGKILL)
+	t.first.server.Kill()
 	return nil
 }
 
 func restartPrimary(t *trial) error {
-	t.first.server.stop(syscall.SIGKILL)
-	return t.first.server.start()
+	t.first.server.Kill()
+	return t.first.server.Start()
 }
 
 func isolatePrimary(t *trial) error { return t.isolate(t.first) }
@@ -143,13 +142,13 @@ func restartAll(t *trial) error { return startAll(killAll(t)) }
 // death.
 func killAll(t *trial) (killed []*process) {
 	for _, p := range t.processes() {
-		if p.running() {
-			p.child.Signal(syscall.SIGSTOP)
+		if p.Running() {
+			p.Freeze()
 			killed = append(killed, p)
 		}
 	}
 	for _, p := range killed {
-		p.stop(syscall.SIGKILL)
+		p.Kill()
 	}
 	return killed
 }
@@ -158,7 +157,7 @@ func killAll(t *trial) (killed []*process) {
 func restartDamaged(t *trial) error {
 	killed := killAll(t)
 	server := t.first.server
-	files, err := filepath.Glob(filepath.Join(server.dataDir(), logFolder, "*"))
+	files, err := filepath.Glob(filepath.Join(server.Dir, logFolder, "*"))
 	if err != nil {
 		return err
 	}
@@ -169,7 +168,7 @@ func restartDamaged(t *trial) error {
 		}
 		if found {
 			server.damaged = true
-			server.mayGiveUp = true
+			server.allowGivingUp()
 			return startAll(killed)
 		}
 	}

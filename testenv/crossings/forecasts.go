@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"valkey/testenv/ha"
+	"valkey/testenv/traffic"
 )
 
 const (
@@ -30,12 +31,12 @@ type forecast struct {
 // askChecks asks every running sentinel, and then valkey-cli.
 func (t *trial) askChecks() (forecasts []forecast, err error) {
 	for _, m := range t.machines {
-		if !m.sentinel.running() {
+		if !m.sentinel.Running() {
 			continue
 		}
 		f, err := foresee(m.sentinel)
 		f.impaired = slices.Contains(t.impaired, m)
-		if f.impaired && errorCode(err) == "ERR" { // The sentinel no longer monitors the name.
+		if f.impaired && traffic.ErrorCode(err) == "ERR" { // The sentinel no longer monitors the name.
 			continue
 		} else if err != nil {
 			return nil, err
@@ -55,7 +56,7 @@ var finalCode = regexp.MustCompile(`\[[a-z-]+\]$`)
 func foresee(sentinel *process) (f forecast, err error) {
 	f.source = sentinel.node.Name
 	f.reply, err = sentinel.ask("SENTINEL", "CKQUORUM", ha.Name)
-	if errorCode(err) == "NOQUORUM" {
+	if traffic.ErrorCode(err) == "NOQUORUM" {
 		f.reply, f.fails = errors.Unwrap(err).Error(), true
 		return f, nil
 	} else if err != nil {

@@ -121,7 +121,7 @@ func (t *trial) awaitNotice(s scenario) {
 func (t *trial) lose(l loss) (*machine, error) {
 	t.say("losing: %s", l)
 	if l == primaryProcess {
-		t.first.server.stop(syscall.SIGKILL)
+		t.first.server.Kill()
 		return t.first, nil
 	}
 	lost := t.machines[slices.IndexFunc(t.machines, func(m *machine) bool { return m.Name == string(l) })]

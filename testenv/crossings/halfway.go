@@ -91,11 +91,11 @@ func (o *operator) abandonRunbook() error {
 // takeAway removes a file or folder of a stopped server. Its disk then owes only what its other files hold.
 func (o *operator) takeAway(m *machine, name string) error {
 	o.note("take %s from %s", name, m.Name)
-	if err := os.RemoveAll(filepath.Join(m.disk.dir, name)); err != nil {
+	if err := os.RemoveAll(filepath.Join(m.disk.Dir, name)); err != nil {
 		return err
 	}
 	left, err := o.onDisk(m)
-	maps.DeleteFunc(m.disk.held, func(n int64, _ bool) bool { return !left[n] })
+	maps.DeleteFunc(m.held, func(n int64, _ bool) bool { return !left[n] })
 	return err
 }
 
@@ -105,7 +105,7 @@ func (o *operator) installBackup(m *machine) error {
 		return err
 	}
 	o.note("put the backup there")
-	return os.WriteFile(filepath.Join(m.disk.dir, dumpFile), dump, 0o644)
+	return os.WriteFile(filepath.Join(m.disk.Dir, dumpFile), dump, 0o644)
 }
 
 // canRestoreByHand also requires room for the backup on the primary's disk.

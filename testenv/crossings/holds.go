@@ -2,7 +2,6 @@ package main
 
 import (
 	"errors"
-	"syscall"
 	"time"
 
 	"valkey/testenv"
@@ -41,8 +40,8 @@ func requireReplica(t *trial) error { return t.setEverywhere("min-replicas-to-wr
 // crashWithLateReplica kills the primary while one replica is frozen, so that the successor has no replica at first.
 func crashWithLateReplica(t *trial) error {
 	late, successor := t.copies[1], t.copies[2]
-	late.server.child.Signal(syscall.SIGSTOP)
-	t.first.server.stop(syscall.SIGKILL)
+	late.server.Freeze()
+	t.first.server.Kill()
 	err := testenv.PollEvery(t.ctx, recoveryMax, trafficPause, func() error {
 		if !successor.isPrimary() {
 			return errors.New("the replica that answers has not been promoted")
@@ -50,7 +49,7 @@ func crashWithLateReplica(t *trial) error {
 		return nil
 	})
 	pause(t.ctx, lateTime)
-	late.server.child.Signal(syscall.SIGCONT)
+	late.server.Thaw()
 	if err != nil {
 		t.check(checkService, err)
 		return nil

@@ -7,6 +7,7 @@ import (
 
 	"valkey/testenv"
 	"valkey/testenv/history"
+	"valkey/testenv/traffic"
 )
 
 const (
@@ -59,7 +60,7 @@ func (c *clients) sendBatch() error {
 	defer conn.Close()
 	requests, writes := slices.Clone(c.ballast), make([]history.Write, batchWrites)
 	for i := range writes {
-		writes[i] = c.begin()
+		writes[i] = c.Begin()
 		requests = append(requests, testenv.AppendCommand(nil, "SADD", journalKey, writes[i].Number))
 	}
 	manner := c.t.manner
@@ -69,11 +70,9 @@ func (c *clients) sendBatch() error {
 	replies, err := manner.Exchange(conn, askMax, requests...)
 	for i, w := range writes {
 		if at := len(c.ballast) + i; at >= len(replies) {
-			c.end(w, err)
-		} else if text, refused := replies[at].(testenv.Error); refused {
-			c.end(w, replyError(text))
+			c.End(w, err)
 		} else {
-			c.end(w, nil)
+			c.End(w, traffic.ErrorIn(replies[at]))
 		}
 	}
 	if err != nil {

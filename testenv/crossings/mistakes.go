@@ -59,7 +59,6 @@ func installMistaken(t *trial) (err error) {
 		config += "aof-timestamp-enabled yes\n"
 	}
 	for _, m := range t.machines {
-		m.disk = &disk{dir: m.server.dataDir(), held: map[int64]bool{}}
 		err = errors.Join(err, m.server.configure(config))
 	}
 	return errors.Join(err, os.Mkdir(filepath.Join(t.access.host.Dir, replacedFolder), 0o755))
@@ -76,7 +75,7 @@ func takeOldBackup(t *trial) error {
 func (o *operator) blunder(commit func(*operator) error) error {
 	o.voided = true
 	if o.state.name == fullDisk {
-		o.victim.server.mayGiveUp = true // A start fails if it cannot write a new AOF, or set a file aside.
+		o.victim.server.allowGivingUp() // A start fails if it cannot write a new AOF, or set a file aside.
 	}
 	if o.persistence == snapshots {
 		for _, m := range o.copies {
@@ -86,7 +85,7 @@ func (o *operator) blunder(commit func(*operator) error) error {
 	if err := o.survey(); err != nil {
 		return err
 	}
-	owes := func(m *machine) bool { return len(m.disk.held) > 0 }
+	owes := func(m *machine) bool { return len(m.held) > 0 }
 	if o.persistence != noFiles && !o.state.fault && !slices.ContainsFunc(o.machines, owes) {
 		return errors.New("no disk holds a write that a mistake could erase")
 	}
@@ -197,7 +196,7 @@ func stopInOrder(machines []*machine) (stopped []*process) {
 		}
 	}
 	for _, p := range stopped {
-		p.stop(syscall.SIGTERM)
+		p.End(syscall.SIGTERM)
 	}
 	slices.Reverse(stopped) // They start in the opposite order.
 	return stopped

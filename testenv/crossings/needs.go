@@ -70,7 +70,7 @@ func findMissing(o options) (map[need]error, error) {
 		needsCgroup:    tryCgroup(),
 		needsMounts:    tryMount(o.dir),
 		needsClocks:    testenv.CanShiftClocks(),
-		needsPowerCuts: tryPowerCut(o.dir),
+		needsPowerCuts: lab.TryDisks(o.dir),
 	}
 	if o.from == "" {
 		missing[needsRelease] = errors.New("FROM names no folder")
@@ -103,8 +103,9 @@ func tryCgroup() error {
 }
 
 func tryMount(dir string) error {
-	if err := mountDisk(dir, diskBytes); err != nil {
+	d := lab.DiskAt(dir)
+	if err := d.FormatInMemory(diskBytes); err != nil {
 		return err
 	}
-	return unmountDisk(dir)
+	return d.Unmount()
 }

@@ -151,7 +151,7 @@ func (o *operator) setBanner() error {
 func (o *operator) leadBack() (err error) {
 	o.note("repair")
 	for _, m := range o.machines {
-		err = errors.Join(err, m.disk.uncramp())
+		err = errors.Join(err, m.disk.Free())
 	}
 	if err := errors.Join(err, startAll(o.processes())); err != nil {
 		return err
@@ -270,7 +270,7 @@ func (o *operator) auditServed(final contents, recovered time.Duration) error {
 		}
 	}
 	if o.voided || o.persistence != aofAlways {
-		return auditJournal(o.clients.journal(), final.journal, recovered)
+		return auditJournal(o.clients.Writes(), final.journal, recovered)
 	}
-	return errors.Join(o.state.data.verify(final), auditJournal(o.clients.journal(), final.journal, 0))
+	return errors.Join(o.state.data.verify(final), auditJournal(o.clients.Writes(), final.journal, 0))
 }

@@ -48,13 +48,13 @@ func installPowerCuts(t *trial) (err error) {
 func cutPowerOf(victims []*machine) (err error) {
 	for _, m := range victims {
 		for _, p := range m.processes() {
-			p.child.Signal(syscall.SIGSTOP)
+			p.Freeze()
 		}
 	}
 	for _, m := range victims {
-		err = errors.Join(err, m.disk.cutPower())
+		err = errors.Join(err, m.disk.CutPower())
 		m.stop(syscall.SIGKILL)
-		err = errors.Join(err, m.disk.remount())
+		err = errors.Join(err, m.disk.Remount())
 	}
 	return err
 }
@@ -130,7 +130,7 @@ func (t *trial) overtakeDisk() (o overtaking, err error) {
 			return o, nil
 		}
 		t.say("the write has not overtaken the disk: %v", err)
-		o.primary.server.stop(syscall.SIGKILL) // It answers too slowly for a command to end the stall.
+		o.primary.server.Kill() // It answers too slowly for a command to end the stall.
 		if err := errors.Join(t.endFaults(), t.await(recoveryMax, t.whole)); err != nil {
 			return o, err
 		}
@@ -150,13 +150,13 @@ func (t *trial) writePastDisk(o overtaking) (w history.Write, err error) {
 		}
 	}
 	// Both commands must run in one batch, since a server with a stalled disk soon reads no more requests.
-	w = t.clients.begin()
+	w = t.clients.Begin()
 	request := testenv.AppendCommand(nil, "DEBUG", "AOF-FLUSH-SLEEP", diskStall.Microseconds())
 	err = conn.Send(testenv.AppendCommand(request, "SADD", journalKey, w.Number))
 	if err == nil {
 		err = testenv.Poll(t.ctx, spreadMax, func() error { return expectLogged(o.holders, w, true) })
 	}
-	return t.clients.end(w, awaitAdded(conn)), err
+	return t.clients.End(w, awaitAdded(conn)), err
 }
 
 // awaitAdded returns nil if the write behind a DEBUG command is acknowledged.
@@ -185,7 +185,7 @@ func (t *trial) cutDuring(o overtaking, victims []*machine) error {
 func expectLogged(machines []*machine, w history.Write, want bool) error {
 	logged := testenv.AppendCommand(nil, "SADD", journalKey, w.Number)
 	for _, m := range machines {
-		files, err := readFiles(filepath.Join(m.disk.dir, logFolder))
+		files, err := readFiles(filepath.Join(m.disk.Dir, logFolder))
 		if err != nil {
 			return err
 		}

@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
-	"syscall"
 
 	"valkey/testenv"
 	"valkey/testenv/ha"
@@ -96,13 +95,13 @@ func (r reference) tryStart(ctx context.Context, dir, kind string) (log string, 
 		config += fmt.Sprintf("sentinel monitor %s %v %d 2\n", ha.Name, a.host.IP, serverPort)
 	}
 	p, err := a.newProcess(a.host, kind, filepath.Join(r.bin, "valkey-"+kind), sentinelPort)
-	if err := errors.Join(err, p.configure(config), p.start()); err != nil {
+	if err := errors.Join(err, p.configure(config), p.Start()); err != nil {
 		return "", err
 	}
-	defer p.stop(syscall.SIGKILL)
+	defer p.Kill()
 	_ = testenv.Poll(ctx, patience, testenv.Until(func() bool { // err keeps the last answer.
 		_, err = p.ask("PING")
-		return err == nil || !p.running()
+		return err == nil || !p.Running()
 	}))
-	return p.child.Log(), err
+	return p.Log(), err
 }

@@ -8,6 +8,7 @@ import (
 
 	"valkey/testenv"
 	"valkey/testenv/history"
+	"valkey/testenv/traffic"
 )
 
 const (
@@ -79,7 +80,7 @@ func (r *repeater) use(ctx context.Context, conn *testenv.Client) (timedOut bool
 		}
 		var requests []byte
 		for _, order := range r.unanswered[len(sent):] {
-			a := attempt{Write: r.clients.begin(), order: order, connection: r.connection}
+			a := attempt{Write: r.clients.Begin(), order: order, connection: r.connection}
 			sent = append(sent, a)
 			requests = testenv.AppendCommand(requests, "SADD", journalKey, a.Number)
 		}
@@ -97,8 +98,8 @@ func (r *repeater) use(ctx context.Context, conn *testenv.Client) (timedOut bool
 func readReplies(conn *testenv.Client, replies chan<- error) {
 	for {
 		reply, err := conn.Read()
-		if text, refused := reply.(testenv.Error); refused {
-			err = replyError(text)
+		if err == nil {
+			err = traffic.ErrorIn(reply)
 		}
 		replies <- err
 		if err != nil {
@@ -108,7 +109,7 @@ func readReplies(conn *testenv.Client, replies chan<- error) {
 }
 
 func (r *repeater) end(a attempt, err error) {
-	a.Write = r.clients.end(a.Write, err)
+	a.Write = r.clients.End(a.Write, err)
 	r.attempts = append(r.attempts, a)
 }
 

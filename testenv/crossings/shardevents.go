@@ -6,11 +6,11 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"syscall"
 
 	"valkey/internal/slot"
 	"valkey/testenv/ha"
 	"valkey/testenv/lab"
+	"valkey/testenv/traffic"
 )
 
 const (
@@ -79,7 +79,7 @@ func (t *trial) beginLongMove(from, to *ha.Fleet) error {
 func adopt(t *trial) error {
 	t.judgeRequest(t.task("shard", "adopt", ha.Name, "--yes"), func(server *process) (bool, error) {
 		reply, err := server.ask("CLUSTER", "SLOTS")
-		if errorCode(err) == "ERR" {
+		if traffic.ErrorCode(err) == "ERR" {
 			return false, nil
 		}
 		return strings.HasPrefix(reply, fmt.Sprintf("[[0 %d ", slot.Count-1)), err
@@ -103,8 +103,8 @@ func removeShard(t *trial) error {
 // then be able to move out of its shard and back.
 func replaceMachine(t *trial) error {
 	server := t.first.server
-	server.stop(syscall.SIGKILL)
-	if err := errors.Join(erase(server), server.start()); err != nil {
+	server.Kill()
+	if err := errors.Join(erase(server), server.Start()); err != nil {
 		return err
 	}
 	if err := t.await(recoveryMax, t.whole); err != nil {
@@ -125,11 +125,11 @@ func replaceMachine(t *trial) error {
 func restoreOldFolders(t *trial) error {
 	f := t.shards()
 	home := f.members(f.home)
-	old := func(m *machine) string { return m.server.dataDir() + ".old" }
+	old := func(m *machine) string { return m.server.Dir + ".old" }
 	for _, m := range home {
-		m.server.child.Signal(syscall.SIGSTOP)
-		err := os.CopyFS(old(m), os.DirFS(m.server.dataDir()))
-		m.server.child.Signal(syscall.SIGCONT)
+		m.server.Freeze()
+		err := os.CopyFS(old(m), os.DirFS(m.server.Dir))
+		m.server.Thaw()
 		if err != nil {
 			return err
 		}
@@ -138,11 +138,11 @@ func restoreOldFolders(t *trial) error {
 		return err
 	}
 	for _, m := range home {
-		m.server.stop(syscall.SIGKILL)
+		m.server.Kill()
 	}
 	for _, m := range home {
-		dir := m.server.dataDir()
-		if err := errors.Join(os.RemoveAll(dir), os.Rename(old(m), dir), m.server.start()); err != nil {
+		dir := m.server.Dir
+		if err := errors.Join(os.RemoveAll(dir), os.Rename(old(m), dir), m.server.Start()); err != nil {
 			return err
 		}
 	}
@@ -152,16 +152,16 @@ func restoreOldFolders(t *trial) error {
 // forceStaleReplica moves the slot out of its shard while one replica is down. Then the primary goes down and the other
 // replica loses its disk, so only FAILOVER FORCE can give that shard a primary.
 func forceStaleReplica(t *trial) error {
-	t.victim.server.stop(syscall.SIGKILL)
+	t.victim.server.Kill()
 	if err := t.moveAwayUnderLoad(); err != nil {
 		return err
 	}
 	home := t.shards().members(t.shards().home)
 	for _, m := range home {
-		m.server.stop(syscall.SIGKILL)
+		m.server.Kill()
 	}
 	other := home[slices.IndexFunc(home, func(m *machine) bool { return m != t.first && m != t.victim })]
-	if err := errors.Join(erase(other.server), other.server.start(), t.victim.server.start()); err != nil {
+	if err := errors.Join(erase(other.server), other.server.Start(), t.victim.server.Start()); err != nil {
 		return err
 	}
 	return t.forceIfAdvised()
@@ -169,7 +169,7 @@ func forceStaleReplica(t *trial) error {
 
 // erase empties the data folder of a server that is down.
 func erase(server *process) error {
-	return errors.Join(os.RemoveAll(server.dataDir()), os.Mkdir(server.dataDir(), 0o755))
+	return errors.Join(os.RemoveAll(server.Dir), os.Mkdir(server.Dir, 0o755))
 }
 
 // moveAwayUnderLoad moves the slot to the other shard, and returns when that shard has writes that the home shard never

@@ -9,10 +9,6 @@ import (
 	"strings"
 	"syscall"
 	"time"
-
-	"golang.org/x/sys/unix"
-
-	"valkey/testenv"
 )
 
 // state is the condition in which the event finds the fleet. All fields but name are optional.
@@ -60,7 +56,7 @@ var states = []*state{
 		// A planned failover can also make the server with the full disk the primary.
 		mayStop: func(t *trial) bool { return t.victim.isPrimary() },
 		prepare: giveSmallDisk, enter: fillDisk,
-		leave: func(t *trial) error { return os.RemoveAll(filler(t.victim)) },
+		leave: func(t *trial) error { return t.victim.disk.Free() },
 	},
 	{
 		name: tightDisk, needs: needsMounts, fits: canBeTight, data: oldData{valueBytes: tightValueBytes},
@@ -84,9 +80,9 @@ const (
 	// keyDelayMicros stretches the transfer or the load of the old data to about ten seconds.
 	keyDelayMicros = 10_000_000 / oldKeys
 	// containerBytes is a memory limit that fits the process, its data and a snapshot's buffers, but not the data twice.
-	containerBytes   = 116 << 20
-	fsyncDelayMicros = 200_000
-	diskBytes        = 48 << 20
+	containerBytes = 116 << 20
+	fsyncDelay     = 200 * time.Millisecond
+	diskBytes      = 48 << 20
 )
 
 func switchOff(t *trial) error {
@@ -115,8 +111,8 @@ func endDelays(t *trial) error { return t.setEverywhere("rdb-key-save-delay", 0,
 // outrunVictim freezes and disconnects the victim replica, and overflows the backlog, so that the replica needs a full
 // sync.
 func outrunVictim(t *trial) error {
-	t.victim.server.child.Signal(syscall.SIGSTOP)
-	defer t.victim.server.child.Signal(syscall.SIGCONT)
+	t.victim.server.Freeze()
+	defer t.victim.server.Thaw()
 	return t.outrun(t.victim)
 }
 
@@ -170,69 +166,31 @@ func (t *trial) limitMemory(percent int) error {
 
 func confine(t *trial) error {
 	for _, m := range t.machines {
-		group, err := testenv.NewMemoryGroup(containerBytes)
+		release, err := m.server.Confine(containerBytes)
 		if err != nil {
 			return err
 		}
-		remove := func() error { return os.Remove(group) } // This fails until a killed server's children have ended too.
-		t.cleanups = append(t.cleanups, func() error { return t.await(patience, remove) })
-		m.server.wrapper = []string{"sh", "-c", `echo $$ >"$0/cgroup.procs" && exec "$@"`, group}
+		t.cleanups = append(t.cleanups, release)
 	}
 	return nil
 }
 
-func delayFsyncs(t *trial) error {
-	return t.delayFsyncsOf(t.victim.server, fsyncDelayMicros*time.Microsecond)
-}
+func delayFsyncs(t *trial) error { return t.victim.server.DelayFsyncs(fsyncDelay) }
 
-// delayFsyncsOf attaches strace to a process, also after each restart.
-func (t *trial) delayFsyncsOf(p *process, delay time.Duration) error {
-	p.tracing = []string{"--follow-forks", "--trace=fsync,fdatasync",
-		fmt.Sprint("--inject=fsync,fdatasync:delay_enter=", delay.Microseconds())}
-	if err := p.attachTracer(); err != nil {
-		return err
-	}
-	return t.await(patience, func() error {
-		status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.child.PID()))
-		if strings.Contains(string(status), "TracerPid:\t0\n") {
-			return errors.New("strace has not attached")
-		}
-		return err
-	})
-}
-
-func restoreFsyncs(t *trial) error {
-	t.victim.server.tracing = nil
-	t.victim.server.detachTracer()
-	return nil
-}
-
-func mountDisk(dir string, bytes int) error {
-	return unix.Mount("crossings", dir, "tmpfs", 0, fmt.Sprint("size=", bytes))
-}
-
-func unmountDisk(dir string) error { return unix.Unmount(dir, unix.MNT_DETACH) }
-
-func (t *trial) giveDisk(m *machine, bytes int) error {
-	dir := m.server.dataDir()
-	t.cleanups = append(t.cleanups, func() error { return unmountDisk(dir) })
-	return mountDisk(dir, bytes)
-}
+func restoreFsyncs(t *trial) error { return t.victim.server.DelayFsyncs(0) }
 
 func giveSmallDisk(t *trial) error {
 	// With the defaults of these directives, a full disk ends the process, as in Valkey.
 	const survive = "replica-ignore-disk-write-errors yes\ncluster-config-save-behavior best-effort\n"
-	return errors.Join(t.giveDisk(t.victim, diskBytes), t.victim.server.configure(survive))
+	return errors.Join(t.limitDisk(t.victim, diskBytes), t.victim.server.configure(survive))
 }
 
-func filler(m *machine) string { return filepath.Join(m.server.dataDir(), "filler") }
-
 func fillDisk(t *trial) error {
-	// As in Valkey, a server exits if it cannot write its append-only file before a reply.
-	t.victim.server.mayGiveUp = t.persistence == aofAlways
-	err := os.WriteFile(filler(t.victim), make([]byte, diskBytes+1), 0o644)
-	if !errors.Is(err, syscall.ENOSPC) {
-		return errors.Join(err, errors.New("the disk has not filled up"))
+	if t.persistence == aofAlways {
+		t.victim.server.allowGivingUp() // As in Valkey, it exits if it cannot log a write.
+	}
+	if err := t.victim.disk.Fill(); err != nil {
+		return err
 	}
 	if t.compare && t.persistence == snapshots {
 		// A primary refuses writes once a save has failed. The save timer would start that outage at a different step of
@@ -275,8 +233,8 @@ func spreadOddSetting(t *trial) error {
 		if m == t.first || t.await(holdTime, t.whole) == nil || !t.first.isPrimary() {
 			continue
 		}
-		m.server.stop(syscall.SIGTERM)
-		if err := errors.Join(m.server.configure(t.oddSetting().config), m.server.start()); err != nil {
+		m.server.End(syscall.SIGTERM)
+		if err := errors.Join(m.server.configure(t.oddSetting().config), m.server.Start()); err != nil {
 			return err
 		}
 	}
@@ -308,20 +266,17 @@ func setClocksBack(t *trial) error {
 // has expired. Each sentinel's is different.
 func (t *trial) stepClocks(step time.Duration) (err error) {
 	for i, m := range t.machines {
-		m.server.clockShift = step
+		err = errors.Join(err, m.server.ShiftClock(step))
 		if m.sentinel != nil {
-			m.sentinel.clockShift = step * time.Duration(i+1)
+			err = errors.Join(err, m.sentinel.ShiftClock(step*time.Duration(i+1)))
 		}
-	}
-	for _, p := range t.processes() {
-		err = errors.Join(err, p.shiftClock())
 	}
 	return err
 }
 
 func downgrade(t *trial) error {
 	for _, p := range t.victim.processes() {
-		p.program = filepath.Join(t.from, filepath.Base(p.program))
+		p.Command[0] = filepath.Join(t.from, filepath.Base(p.Command[0]))
 	}
 	return nil
 }

@@ -12,6 +12,7 @@ import (
 	"syscall"
 
 	"valkey/testenv/ha"
+	"valkey/testenv/traffic"
 )
 
 // step is an action that the manual or CKQUORUM advises in some situation, a failure that causes such a situation, or a
@@ -59,12 +60,12 @@ func (o *operator) pick(fits func(*machine) bool) *machine {
 	return all[max(0, slices.IndexFunc(all, fits))]
 }
 
-func serverRuns(m *machine) bool   { return m.server.running() }
-func sentinelRuns(m *machine) bool { return m.sentinel.running() }
+func serverRuns(m *machine) bool   { return m.server.Running() }
+func sentinelRuns(m *machine) bool { return m.sentinel.Running() }
 
 // label names a machine, and says if its server is a primary.
 func label(m *machine) string {
-	if m.server.running() && m.isPrimary() {
+	if m.server.Running() && m.isPrimary() {
 		return m.Name + " (primary)"
 	}
 	return m.Name
@@ -171,7 +172,7 @@ func (o *operator) force(to *machine) {
 		o.say("%v", err)
 		text += " (refused)"
 	}
-	o.voided = o.voided || errorCode(err) == ""
+	o.voided = o.voided || traffic.ErrorCode(err) == ""
 	o.note("%s", text)
 }
 
@@ -216,11 +217,11 @@ func (o *operator) restoreBackup() error {
 // afterwards.
 func (o *operator) onFiles(m *machine, change func() error) error {
 	ran := serverRuns(m)
-	m.server.stop(syscall.SIGTERM)
+	m.server.End(syscall.SIGTERM)
 	if err := change(); err != nil || !ran {
 		return err
 	}
-	return m.server.start()
+	return m.server.Start()
 }
 
 // onLog applies change to the content of a random server's newest AOF file. Writes that the change removes no longer
@@ -245,7 +246,7 @@ func (o *operator) onLog(verb string, change func(content []byte) []byte) error 
 			return err
 		}
 		after, err := o.onDisk(m)
-		maps.DeleteFunc(m.disk.held, func(n int64, _ bool) bool { return before[n] && !after[n] })
+		maps.DeleteFunc(m.held, func(n int64, _ bool) bool { return before[n] && !after[n] })
 		return err
 	})
 }
@@ -262,7 +263,7 @@ func overwrite(path string, content []byte) error {
 
 // newestLog is the last incr file in a server's manifest, or empty if it lists no such file.
 func newestLog(m *machine) (path string) {
-	folder := filepath.Join(m.disk.dir, logFolder)
+	folder := filepath.Join(m.disk.Dir, logFolder)
 	manifest, _ := os.ReadFile(filepath.Join(folder, "appendonly.aof.manifest")) // A new disk has none.
 	for word := range strings.FieldsSeq(string(manifest)) {
 		if strings.HasSuffix(word, ".incr.aof") {
@@ -291,7 +292,8 @@ func (o *operator) replaceDisk() error {
 	m := o.shuffled()[0]
 	o.voided = true
 	o.note("new disk for %s", label(m))
-	return o.onFiles(m, func() error { return errors.Join(m.disk.unmount(), m.disk.format()) })
+	clear(m.held)
+	return o.onFiles(m, func() error { return errors.Join(m.disk.Unmount(), m.disk.Format(diskBytes)) })
 }
 
 // cramp fills one disk or all, leaving too little space for a second copy of the data but enough for the clients'
@@ -299,8 +301,8 @@ func (o *operator) replaceDisk() error {
 func (o *operator) cramp() (err error) {
 	for _, m := range o.shuffled()[:[]int{1, fleetSize}[o.random.IntN(2)]] {
 		o.note("cramp the disk of %s", label(m))
-		m.server.mayGiveUp = true
-		err = errors.Join(err, m.disk.cramp(bulkKeys*bulkBytes*3/4))
+		m.server.allowGivingUp()
+		err = errors.Join(err, m.disk.Cramp(bulkKeys*bulkBytes*3/4))
 	}
 	return err
 }
@@ -308,7 +310,7 @@ func (o *operator) cramp() (err error) {
 func (o *operator) stopServer() error {
 	m := o.pick(serverRuns)
 	o.note("stop the server of %s", label(m))
-	m.server.stop(syscall.SIGTERM)
+	m.server.End(syscall.SIGTERM)
 	return nil
 }
 

@@ -12,7 +12,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"valkey/testenv/history"
@@ -83,7 +82,7 @@ func (o *operator) writesInFile(path string, content []byte) (numbers []int64, e
 	err = o.withDump(content, func(reader *process) error {
 		reply, err := reader.read(command{"SMEMBERS", journalKey})
 		if err == nil {
-			numbers, err = parseNumbers(texts(reply))
+			numbers, err = history.ParseNumbers(texts(reply))
 		}
 		return err
 	})
@@ -93,10 +92,12 @@ func (o *operator) writesInFile(path string, content []byte) (numbers []int64, e
 
 // onDisk syncs a machine's disk, and returns the numbers of the clients' writes that it holds now.
 func (o *operator) onDisk(m *machine) (map[int64]bool, error) {
-	m.server.child.Signal(syscall.SIGSTOP)
-	files, err := readFiles(m.disk.dir)
-	err = errors.Join(err, m.disk.sync())
-	m.server.child.Signal(syscall.SIGCONT)
+	m.server.Freeze()
+	files, err := readFiles(m.disk.Dir)
+	if o.event.needs == needsPowerCuts {
+		err = errors.Join(err, m.disk.Sync())
+	}
+	m.server.Thaw()
 	if err != nil {
 		return nil, err
 	}
@@ -110,7 +111,7 @@ func (o *operator) survey() error {
 		if err != nil {
 			return err
 		}
-		maps.Copy(m.disk.held, found)
+		maps.Copy(m.held, found)
 	}
 	return nil
 }
@@ -146,7 +147,7 @@ func (o *operator) renewFiles() (map[int64]bool, error) {
 			return nil, err
 		}
 	}
-	dump, err := os.ReadFile(filepath.Join(o.copies[0].disk.dir, dumpFile))
+	dump, err := os.ReadFile(filepath.Join(o.copies[0].disk.Dir, dumpFile))
 	if err != nil {
 		return nil, err
 	}
@@ -160,7 +161,7 @@ func (o *operator) auditDisks(served map[int64]bool) error {
 	kept := maps.Clone(served)
 	folders := []string{filepath.Join(o.access.host.Dir, replacedFolder)}
 	for _, m := range o.machines {
-		folders = append(folders, filepath.Join(m.disk.dir, asideFolder))
+		folders = append(folders, filepath.Join(m.disk.Dir, asideFolder))
 	}
 	for _, folder := range folders {
 		files, err := readFiles(folder)
@@ -176,7 +177,7 @@ func (o *operator) auditDisks(served map[int64]bool) error {
 	}
 	var all []error
 	for _, m := range o.machines {
-		if err := describeLoss(erased(o.clients.journal(), m.disk.held, kept)); err != nil {
+		if err := describeLoss(erased(o.clients.Writes(), m.held, kept)); err != nil {
 			all = append(all, fmt.Errorf("the disk of %s held what no file keeps: %w", m.Name, err))
 		}
 	}

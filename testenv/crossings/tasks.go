@@ -14,6 +14,7 @@ import (
 
 	"valkey/testenv"
 	"valkey/testenv/history"
+	"valkey/testenv/traffic"
 )
 
 const (
@@ -113,7 +114,7 @@ func (t *trial) judgeRequest(refusal error, changed effect) {
 	}
 	t.check(kind, t.await(patience, func() error {
 		for _, m := range t.copies {
-			if changed == nil || !m.server.running() {
+			if changed == nil || !m.server.Running() {
 				continue
 			}
 			isChanged, err := changed(m.server)
@@ -135,12 +136,12 @@ func (t *trial) withDump(dump []byte, read func(reader *process) error) error {
 		return err
 	}
 	err = errors.Join(reader.configure("save \"\"\n"+t.oddSetting().config),
-		os.WriteFile(filepath.Join(reader.dataDir(), dumpFile), dump, 0o644), reader.start())
+		os.WriteFile(filepath.Join(reader.Dir, dumpFile), dump, 0o644), reader.Start())
 	if err == nil {
 		err = testenv.Poll(t.ctx, patience, func() error { return read(reader) })
 	}
 	t.dismiss(reader)
-	return errors.Join(err, os.RemoveAll(reader.dataDir()), os.Remove(reader.stem+".conf"))
+	return errors.Join(err, os.RemoveAll(reader.Dir), os.Remove(reader.configFile))
 }
 
 // readDump returns the contents of a file that a task has written.
@@ -157,7 +158,7 @@ func (t *trial) readDump(name string) (c contents, err error) {
 }
 
 func backUp(t *trial) error {
-	due := t.clients.journal()
+	due := t.clients.Writes()
 	refusal := t.task("backup", backupFile)
 	t.judgeRequest(refusal, func(*process) (bool, error) {
 		_, err := os.Stat(filepath.Join(t.access.host.Dir, backupFile))
@@ -230,7 +231,7 @@ func rotatePassword(t *trial) error {
 
 func accepts(server *process, password string) (bool, error) {
 	_, err := server.ask("AUTH", password)
-	if errorCode(err) == "WRONGPASS" {
+	if traffic.ErrorCode(err) == "WRONGPASS" {
 		return false, nil
 	}
 	return err == nil, err
@@ -249,7 +250,7 @@ func roll(t *trial) (trouble error) {
 		case refusal := <-done:
 			var restarted effect
 			if refusal == nil { // A task that failed may have stopped after any machine.
-				restarted = func(server *process) (bool, error) { return server.starts > 1, nil }
+				restarted = func(server *process) (bool, error) { return server.Starts > 1, nil }
 			}
 			t.judgeRequest(refusal, restarted)
 			return trouble

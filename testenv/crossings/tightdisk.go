@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
-	"syscall"
 )
 
 const (
@@ -25,7 +24,7 @@ func canBeTight(c crossing) bool {
 func giveTightDisks(t *trial) (err error) {
 	size := tightCopies[t.persistence]*(oldKeys*tightValueBytes+tightSpareBytes) + tightSpareBytes
 	for _, m := range t.machines {
-		err = errors.Join(err, t.giveDisk(m, size), m.server.configure("repl-diskless-load swapdb\n"))
+		err = errors.Join(err, t.limitDisk(m, size), m.server.configure("repl-diskless-load swapdb\n"))
 	}
 	return err
 }
@@ -40,9 +39,9 @@ func refreshDuringSync(t *trial) error {
 	if err := beginLongSync(t); err != nil {
 		return err
 	}
-	t.victim.server.child.Signal(syscall.SIGSTOP) // On a busy machine the sync would otherwise outrun the writes.
+	t.victim.server.Freeze() // On a busy machine the sync would otherwise outrun the writes.
 	t.check(checkService, t.write(t.state.data.commands()[:oldKeys]...))
-	t.victim.server.child.Signal(syscall.SIGCONT)
+	t.victim.server.Thaw()
 	if err := endDelays(t); err != nil || !t.recovers("after the full sync") {
 		return err
 	}

@@ -27,7 +27,7 @@ const (
 	// locateOwnerMax is the timeout for asking a cluster node whether it serves the slot. It exceeds locateMax because the
 	// node may have a slow disk: a new connection is accepted in one event loop iteration and answered in the next, and
 	// each iteration may wait for another thread's fsync before its own.
-	locateOwnerMax = locateMax + 6*fsyncDelayMicros*time.Microsecond
+	locateOwnerMax = locateMax + 6*fsyncDelay
 
 	tlsBusConfig = "tls-cluster yes\n"
 )
@@ -67,7 +67,7 @@ func (t *trial) addMachine() (*machine, error) {
 	if err != nil {
 		return nil, err
 	}
-	m := &machine{Host: host, server: server}
+	m := &machine{Host: host, server: server, disk: diskOf(server), held: map[int64]bool{}}
 	t.machines = append(t.machines, m)
 	return m, server.configure(persistenceConfig[t.persistence])
 }

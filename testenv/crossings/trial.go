@@ -9,12 +9,12 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"syscall"
 	"time"
 
 	"valkey/testenv"
 	"valkey/testenv/history"
 	"valkey/testenv/lab"
+	"valkey/testenv/traffic"
 )
 
 const (
@@ -47,8 +47,9 @@ type trial struct {
 	// suffers the trial's starting condition (see [state]), such as a full disk.
 	first, victim *machine
 	clients       *clients
-	// front is the clients' front port, if the feature has one.
-	front *process
+	// front is the clients' front port, if the feature has one, and sessions are its clients while they run.
+	front    *process
+	sessions *traffic.Application
 
 	// replaced holds the numbers that clients had written before a restore, read from the file in which the restore saved
 	// the old data.
@@ -106,9 +107,9 @@ func runTrial(ctx context.Context, o options, c crossing, folder string) result 
 
 // dismiss kills a process for good, and records a failure if it ever crashed or exited by itself.
 func (t *trial) dismiss(p *process) {
-	p.stop(syscall.SIGKILL)
-	t.check(checkPanic, testenv.FindCrash(p.node.Name, p.child.Log()))
-	t.check(checkDeath, p.death)
+	p.Kill()
+	t.check(checkPanic, testenv.FindCrash(p.node.Name, p.Log()))
+	t.check(checkDeath, p.death())
 }
 
 // create makes the network and all files.
@@ -156,7 +157,7 @@ func (t *trial) create() (err error) {
 
 func (t *trial) start() error {
 	for _, m := range t.machines {
-		if err := m.server.start(); err != nil {
+		if err := m.server.Start(); err != nil {
 			return err
 		}
 	}
@@ -214,7 +215,8 @@ func (t *trial) cross() (err error) {
 		return err
 	}
 	defer t.clients.stop()
-	if err := t.await(patience, t.underLoad); err != nil {
+	defer t.endSessions()
+	if err := errors.Join(t.startSessions(), t.await(patience, t.underLoad)); err != nil {
 		return err
 	}
 	t.check(checkService, t.clients.sendBatch())
@@ -253,7 +255,7 @@ func (t *trial) cross() (err error) {
 	t.check(checkRecovery, t.await(patience, t.clients.tryService))
 	t.check(checkRecovery, t.clients.sendBatch())
 	t.clients.stop()
-	t.judgeSessions()
+	t.endSessions()
 	// Lift the memory limit, or the large replies to the audit would evict keys.
 	if err := t.setEverywhere("maxmemory", 0); err != nil {
 		return err
@@ -298,14 +300,14 @@ func (t *trial) repair() error {
 // revive restarts the servers that have exited over a disk problem. Like an operator, it first deletes a damaged AOF.
 func (t *trial) revive() (err error) {
 	for _, p := range t.processes() {
-		if !p.mayGiveUp || p.running() {
+		if !p.mayGiveUp || p.Running() {
 			continue
 		}
 		if p.damaged {
-			err = errors.Join(err, os.RemoveAll(filepath.Join(p.dataDir(), logFolder)))
+			err = errors.Join(err, os.RemoveAll(filepath.Join(p.Dir, logFolder)))
 			p.damaged = false
 		}
-		err = errors.Join(err, p.start())
+		err = errors.Join(err, p.Start())
 	}
 	return err
 }
@@ -359,7 +361,7 @@ func (t *trial) setEverywhere(pairs ...any) error {
 	return t.await(patience, func() error {
 		for _, m := range t.machines {
 			_, err := m.server.pipeline(askMax, append(command{"CONFIG", "SET"}, pairs...), command{"CONFIG", "REWRITE"})
-			if err != nil && m.server.running() {
+			if err != nil && m.server.Running() {
 				return err
 			}
 		}

@@ -1,17 +1,14 @@
 package main
 
-import (
-	"fmt"
-	"syscall"
-)
+import "fmt"
 
 // This file has the events that strike a second time, when the fleet still bears the marks of the first.
 
 // crashTwice kills the primary, and kills its successor as soon as the first has rejoined.
 func crashTwice(t *trial) error {
-	t.first.server.stop(syscall.SIGKILL)
+	t.first.server.Kill()
 	t.observeService("after the first crash", true)
-	if err := t.first.server.start(); err != nil {
+	if err := t.first.server.Start(); err != nil {
 		return err
 	}
 	if !t.recovers("after the first crash") {
@@ -19,7 +16,7 @@ func crashTwice(t *trial) error {
 	}
 	t.observeService("before the second crash", true)
 	t.say("killing %s", t.copies[0].Name)
-	t.copies[0].server.stop(syscall.SIGKILL)
+	t.copies[0].server.Kill()
 	return nil
 }
 
@@ -40,9 +37,9 @@ func stallTwice(t *trial) error {
 
 func (t *trial) stall(m *machine) {
 	t.say("freezing %s", m.Name)
-	m.server.child.Signal(syscall.SIGSTOP)
+	m.server.Freeze()
 	pause(t.ctx, holdTime)
-	m.server.child.Signal(syscall.SIGCONT)
+	m.server.Thaw()
 }
 
 // recovers waits until the fleet is whole, between two steps of an event. If it reports false, the trial has failed.

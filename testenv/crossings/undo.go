@@ -68,7 +68,7 @@ func (o *operator) restoreFrom(dump source) error {
 // restoreWrongFile restores an outdated backup, and then the data that this has replaced.
 func (o *operator) restoreWrongFile() error {
 	file := func(name string) source { return func() (string, error) { return name, nil } }
-	return o.restoreTwice(file(backupFile), file(savedFile), o.clients.journal())
+	return o.restoreTwice(file(backupFile), file(savedFile), o.clients.Writes())
 }
 
 // point returns the options of valkey-check-aof that select an earlier state of the AOF in a folder.
@@ -84,7 +84,7 @@ func (o *operator) fromLog(name string, find point) source {
 	machines := o.replicasFirst()
 	return func() (_ string, refusals error) {
 		for _, m := range slices.Backward(machines) {
-			folder := filepath.Join(m.disk.dir, logFolder)
+			folder := filepath.Join(m.disk.Dir, logFolder)
 			options, err := find(folder)
 			if err == nil {
 				_, err = o.runProgram(checkLogProgram, append(options, "--dump", name, folder), nil)
@@ -113,7 +113,7 @@ func (o *operator) undoWrongFlush() error {
 	if err := o.awaitWritable(); err != nil {
 		return err
 	}
-	due := o.clients.journal()
+	due := o.clients.Writes()
 	o.note("FLUSHALL, and FLUSHDB of a cache")
 	_, err := o.primary().server.pipeline(patience,
 		command{"FLUSHALL"}, command{"SELECT", 1}, command{"SET", tag + "page", 1}, command{"FLUSHDB"})
@@ -139,7 +139,7 @@ func (o *operator) undoToWrongTime() error {
 	}
 	early := o.finishSecond()
 	o.letClientsWrite()
-	due := o.clients.journal()
+	due := o.clients.Writes()
 	right := o.finishSecond()
 	o.note("a bad deployment")
 	removal := command{"SREM", journalKey}
