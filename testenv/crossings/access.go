@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"slices"
 	"time"
 
 	"valkey/testenv"
@@ -38,8 +39,8 @@ type access struct {
 	host      *lab.Host
 	authority *testenv.Authority
 	tls       *tls.Config
-	// base is nil if the processes start from their defaults.
-	base configFiles
+	// base has the text with which each kind of process begins its configuration.
+	base map[string]string
 }
 
 func (a *access) useTLS() (err error) {
@@ -79,8 +80,7 @@ func (a *access) newProcess(h *lab.Host, kind, program string, port int) (*proce
 	p.Dir = h.Path(kind + "-data")
 	p.StopMax = stopMax
 	user := fmt.Sprintf("user %[1]s on >%[1]s ~* &* +@all\n", tester)
-	base := a.base["valkey-"+kind]
-	return p, errors.Join(os.Mkdir(p.Dir, 0o755), p.configure(base+a.listenConfig(port)+user))
+	return p, errors.Join(os.Mkdir(p.Dir, 0o755), p.configure(a.base[kind]+a.listenConfig(port)+user))
 }
 
 func (a *access) dial(addr string, limit time.Duration) (*testenv.Client, error) {
@@ -118,6 +118,15 @@ func (p *process) pipeline(limit time.Duration, commands ...command) (replies []
 		return nil, fmt.Errorf("%s: %w", p.node.Name, err)
 	}
 	return replies, nil
+}
+
+func (p *process) sendInBatches(commands []command) error {
+	for batch := range slices.Chunk(commands, batchCommands) {
+		if _, err := p.pipeline(patience, batch...); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // read is like pipeline, but sends READONLY first, so that a cluster replica answers too.

@@ -88,12 +88,12 @@ func runComparison(ctx context.Context, o options, c crossing, folder string, ea
 
 // runHeat runs all programs at the same time, so that they meet the same load. Their folders begin with prefix.
 func runHeat(ctx context.Context, o options, c crossing, prefix string) heat {
-	programs := append(o.referencesFor(c), reference{ours, o.bin, o.shipped})
+	programs := append(o.referencesFor(c), reference{ours, o.bin, nil})
 	results := make([]result, len(programs))
 	var running sync.WaitGroup
 	for i, p := range programs {
 		own := o
-		own.bin, own.shipped = p.bin, p.shipped
+		own.bin, own.refused = p.bin, p.refused
 		running.Go(func() { results[i] = runTrial(ctx, own, c, prefix+p.name) })
 	}
 	running.Wait()

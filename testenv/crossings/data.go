@@ -65,6 +65,7 @@ func (d oldData) commands() (all []command) {
 		}
 		all = append(all, set)
 	}
+	all = append(all, command{"DEL", listKey}) // The commands may be sent again.
 	for _, item := range d.list() {
 		all = append(all, command{"RPUSH", listKey, item})
 	}

@@ -111,8 +111,8 @@ func (p persistence) hasLog() bool { return p == aofEverysec || p == aofAlways }
 const frequentSaves = "5 1"
 
 var persistenceConfig = map[persistence]string{
-	noFiles:     "save \"\"\n",
-	snapshots:   "save " + frequentSaves + "\n",
+	noFiles:     "appendonly no\nsave \"\"\n",
+	snapshots:   "appendonly no\nsave " + frequentSaves + "\n",
 	aofEverysec: "save \"\"\nappendonly yes\n",
 	aofAlways:   "save \"\"\nappendonly yes\nappendfsync always\n",
 }

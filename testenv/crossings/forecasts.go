@@ -62,7 +62,7 @@ func foresee(sentinel *process) (f forecast, err error) {
 	} else if err != nil {
 		return f, err
 	}
-	record, err := sentinel.record()
+	record, err := sentinel.record("SENTINEL", "LOCAL", "MASTER", ha.Name) // An isolated sentinel answers only this.
 	code := finalCode.FindString(record["failover-obstacle"])
 	if !strings.Contains(f.reply, code) {
 		return f, fmt.Errorf("CKQUORUM leaves the obstacle %s out: %s", code, f.reply)

@@ -131,9 +131,9 @@ func (t *trial) lose(l loss) (*machine, error) {
 	return lost, err
 }
 
-// record returns the fields of the sentinel's reply to `SENTINEL MASTER`.
-func (p *process) record() (map[string]string, error) {
-	replies, err := p.pipeline(askMax, command{"SENTINEL", "MASTER", ha.Name})
+// record returns the fields of the sentinel's reply to a form of `SENTINEL MASTER`.
+func (p *process) record(question ...any) (map[string]string, error) {
+	replies, err := p.pipeline(askMax, question)
 	if err != nil {
 		return nil, err
 	}
@@ -170,7 +170,8 @@ func (t *trial) trySteadyService() error {
 // isRecommended returns an error unless some sentinel shows the primary as up, which client libraries require.
 func (t *trial) isRecommended() error {
 	for _, m := range t.machines {
-		if record, err := m.sentinel.record(); err == nil && !strings.Contains(record["flags"], "_down") {
+		record, err := m.sentinel.record("SENTINEL", "MASTER", ha.Name)
+		if err == nil && !strings.Contains(record["flags"], "_down") {
 			return nil
 		}
 	}

@@ -46,6 +46,12 @@ func (m *machine) isPrimary() bool {
 	return err == nil && info["role"] == "master"
 }
 
+// leads reports whether the server is a strict primary that takes commands.
+func (m *machine) leads() bool {
+	info, err := m.server.info()
+	return err == nil && info["role"] == "master" && info["sync_state"] == "leading"
+}
+
 // process is a server, sentinel or front port. Only the trial's goroutine starts and stops it. Its data is in Dir.
 type process struct {
 	*lab.Service
@@ -72,6 +78,15 @@ func (p *process) configure(lines string) error {
 	}
 	_, err = file.WriteString(lines)
 	return errors.Join(err, file.Close())
+}
+
+// omit removes lines from the configuration file.
+func (p *process) omit(lines []string) error {
+	text, err := os.ReadFile(p.configFile)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(p.configFile, []byte(lab.WithoutLines(string(text), lines)), 0o644)
 }
 
 func startAll(processes []*process) (err error) {

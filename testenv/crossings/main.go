@@ -10,7 +10,7 @@
 // foretold.go is the event that compares the answers of forecasts.go with the outcome of a failover, after faults that
 // scenarios.go chooses from breakages.go. shards.go has the topology of a strict cluster, and shardevents.go the states
 // and events specific to it. comparison.go runs a trial on the programs of references.go too, costs.go counts the harm
-// that each suffers, and worse.go judges the difference.
+// that each suffers, and worse.go judges the difference. settings.go says where trials depart from the shipped files.
 package main
 
 import (
@@ -30,6 +30,7 @@ import (
 
 	"valkey/testenv/lab"
 	"valkey/testenv/part"
+	"valkey/testenv/shipped"
 )
 
 // trialsAtOnce is the default of -parallel.
@@ -53,9 +54,9 @@ type options struct {
 	broken, lost string
 	limit        time.Duration
 	list         bool
-	// shipped is the configuration of the packages, for the programs in bin.
-	shipped configFiles
-	// references is empty outside a comparison.
+	shipped      shipped.Files
+	// refused has the shipped lines that the programs in bin do not accept.
+	refused    []string
 	references []reference
 }
 
@@ -121,7 +122,7 @@ func run(ctx context.Context, o options) error {
 		}
 		return nil
 	}
-	if o.shipped, err = readShipped("."); err != nil {
+	if o.shipped, err = shipped.Current(); err != nil {
 		return err
 	}
 	if err := o.makeFolder(); err != nil {
@@ -132,10 +133,8 @@ func run(ctx context.Context, o options) error {
 	if err != nil {
 		return err
 	}
-	if o.compare {
-		if o.references, err = findReferences(ctx, o); err != nil {
-			return err
-		}
+	if o.references, err = findReferences(ctx, o); err != nil {
+		return err
 	}
 	r := report{options: o, known: known, planned: len(planned), began: time.Now(), out: os.Stdout}
 	planned = slices.DeleteFunc(planned, func(c crossing) bool { return r.skip(c, missing) })

@@ -43,20 +43,18 @@ func (c crossing) allowsMistakes() bool {
 	return c.mode != strictCluster && !c.feature.evicts && !slices.Contains(excluded, c.state.name)
 }
 
-// startsFromShipped reports whether the processes have the packages' configuration. An asynchronous server keeps files
-// through a mistake only with that, whereas a strict one must do so with its defaults.
-func (c crossing) startsFromShipped() bool {
-	return c.event.name == editedRestart || c.event.harm == mistaken && !c.mode.isStrict()
-}
-
 func installMistaken(t *trial) (err error) {
 	// An automatic rewrite between an accident and its undo may end the chance of that undo.
 	config := "auto-aof-rewrite-percentage 0\n"
 	if t.persistence.hasLog() {
 		config += "save " + rareSaves + "\n"
 	}
-	if t.event.name == wrongTime && !t.startsFromShipped() {
-		config += "aof-timestamp-enabled yes\n"
+	if t.mode.isStrict() {
+		// An asynchronous server needs the packages' settings to keep its files. A strict one must do so with the defaults.
+		config += "set-aside auto\naof-keep-replaced-seconds 0\n"
+		if t.event.name != wrongTime {
+			config += "aof-timestamp-enabled no\n"
+		}
 	}
 	for _, m := range t.machines {
 		err = errors.Join(err, m.server.configure(config))

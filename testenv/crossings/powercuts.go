@@ -156,7 +156,8 @@ func (t *trial) writePastDisk(o overtaking) (w history.Write, err error) {
 	if err == nil {
 		err = testenv.Poll(t.ctx, spreadMax, func() error { return expectLogged(o.holders, w, true) })
 	}
-	return t.clients.End(w, awaitAdded(conn)), err
+	w = t.clients.End(w, awaitAdded(conn))
+	return w, errors.Join(err, expectLogged(o.lacking, w, false))
 }
 
 // awaitAdded returns nil if the write behind a DEBUG command is acknowledged.
@@ -171,10 +172,13 @@ func awaitAdded(conn *testenv.Client) error {
 	return err
 }
 
-// cutDuring cuts the victims' power, and proves from the files that only the holders have the write.
+// cutDuring cuts the victims' power, and proves from their files that only the holders have the write. Machines that
+// stay on may have failed over by then, and passed it on.
 func (t *trial) cutDuring(o overtaking, victims []*machine) error {
-	err := errors.Join(cutPowerOf(victims), expectLogged(o.holders, o.write, true),
-		expectLogged(append([]*machine{o.primary}, o.lacking...), o.write, false))
+	err := cutPowerOf(victims)
+	for _, m := range victims {
+		err = errors.Join(err, expectLogged([]*machine{m}, o.write, slices.Contains(o.holders, m)))
+	}
 	if err == nil && o.write.Outcome == history.Acknowledged {
 		t.check(checkLoss, fmt.Errorf("%s has acknowledged a write that its disk lacks", o.primary.Name))
 	}

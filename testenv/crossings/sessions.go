@@ -32,10 +32,10 @@ func startFront(t *trial) error {
 	}
 	front.Wrapper = []string{"env", "VALKEY_FRONT_SENTINEL_AUTH=" + tester}
 	front.Command = []string{
-		front.Command[0], "front", "--keep-sessions", "--bind", t.access.host.IP.String(), "--port", fmt.Sprint(frontPort),
+		front.Command[0], "front", "--bind", t.access.host.IP.String(), "--port", fmt.Sprint(frontPort),
 		"--name", ha.Name, "--sentinels", strings.Join(sentinels, ","), "--sentinel-user", tester,
-		"--wait-milliseconds", fmt.Sprint(patience.Milliseconds()),
 	}
+	front.Command = append(front.Command, t.shipped.FrontOptions...)
 	if err := front.Start(); err != nil {
 		return err
 	}

@@ -193,13 +193,9 @@ func (t *trial) moveAwayUnderLoad() error {
 // CKQUORUM advises it. Meanwhile new clients keep asking that shard for the slot.
 func (t *trial) forceIfAdvised() error {
 	home, sentinel := t.shards().home, t.first.sentinel
-	leads := func(m *machine) bool {
-		info, err := m.server.info()
-		return err == nil && info["role"] == "master" && info["sync_state"] == "leading"
-	}
 	t.check(checkRecovery, t.await(recoveryMax, func() error {
 		_ = t.clients.tryService() // The journal records the outcome.
-		if slices.ContainsFunc(t.shards().members(home), leads) {
+		if slices.ContainsFunc(t.shards().members(home), (*machine).leads) {
 			return nil
 		}
 		advice, err := sentinel.ask("SENTINEL", "CKQUORUM", home.Name())

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"time"
 
 	"valkey/internal/slot"
 	"valkey/testenv/ha"
@@ -46,7 +45,7 @@ func newShardedFleet(t *trial) (topology, error) {
 		}
 	}
 	for _, m := range t.copies {
-		err = errors.Join(err, m.sentinel.configure(o.Watch(away.Name(), away.Servers[0])+sentinelLogin(away.Name())))
+		err = errors.Join(err, m.sentinel.configure(t.watchConfig(away)))
 	}
 	f := &shardedFleet{sentinelFleet: first, home: &first.view, away: away}
 	f.cluster.Shards = []*ha.Fleet{f.away, f.home} // home comes second, because theSlot is in the upper half of the slots.
@@ -58,13 +57,6 @@ func (f *shardedFleet) form() error {
 		return err
 	}
 	return f.cluster.Form(f.t.ctx)
-}
-
-func (f *shardedFleet) setSilenceMax(d time.Duration) (err error) {
-	for _, s := range f.cluster.Shards {
-		err = errors.Join(err, s.SetDownAfter(f.t.ctx, d))
-	}
-	return err
 }
 
 func (f *shardedFleet) whole() ([]*machine, error) {

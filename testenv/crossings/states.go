@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -76,7 +77,6 @@ var states = []*state{
 }
 
 const (
-	backlogBytes = 256 << 10
 	// keyDelayMicros stretches the transfer or the load of the old data to about ten seconds.
 	keyDelayMicros = 10_000_000 / oldKeys
 	// containerBytes is a memory limit that fits the process, its data and a snapshot's buffers, but not the data twice.
@@ -274,9 +274,11 @@ func (t *trial) stepClocks(step time.Duration) (err error) {
 	return err
 }
 
-func downgrade(t *trial) error {
+func downgrade(t *trial) (err error) {
+	release := t.references[slices.IndexFunc(t.references, func(r reference) bool { return r.name == lastRelease })]
 	for _, p := range t.victim.processes() {
-		p.Command[0] = filepath.Join(t.from, filepath.Base(p.Command[0]))
+		p.Command[0] = filepath.Join(release.bin, filepath.Base(p.Command[0]))
+		err = errors.Join(err, p.omit(release.refused))
 	}
-	return nil
+	return err
 }

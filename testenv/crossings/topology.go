@@ -18,12 +18,7 @@ const (
 	sentinelPort = 26379
 	fleetSize    = 3
 	shardCount   = 3
-	// downAfter is the failure detection timeout that applies from just before a fault until the recovery.
-	downAfter = 3 * time.Second
-	// calmDownAfter is the longer timeout that applies at all other times, because outside strict mode a spurious failover
-	// on a busy machine can lose writes.
-	calmDownAfter = 5 * downAfter
-	locateMax     = time.Second
+	locateMax    = time.Second
 	// locateOwnerMax is the timeout for asking a cluster node whether it serves the slot. It exceeds locateMax because the
 	// node may have a slow disk: a new connection is accepted in one event loop iteration and answered in the next, and
 	// each iteration may wait for another thread's fsync before its own.
@@ -69,7 +64,7 @@ func (t *trial) addMachine() (*machine, error) {
 	}
 	m := &machine{Host: host, server: server, disk: diskOf(server), held: map[int64]bool{}}
 	t.machines = append(t.machines, m)
-	return m, server.configure(persistenceConfig[t.persistence])
+	return m, server.configure(t.storageConfig())
 }
 
 func (t *trial) machineOf(server *ha.Node) *machine {
@@ -82,17 +77,10 @@ type sentinelFleet struct {
 	view ha.Fleet
 }
 
-func sentinelLogin(name string) string {
-	return fmt.Sprintf("sentinel auth-pass %s %s\n", name, serverPassword)
-}
-
 func newSentinelFleet(t *trial) (topology, error) { return t.addSentinelFleet() }
 
 func (t *trial) addSentinelFleet() (*sentinelFleet, error) {
-	o := ha.Options{
-		Strict: t.mode.isStrict(), Sharded: t.mode == strictCluster, DownAfter: calmDownAfter,
-		SentinelLines: sentinelLogin(ha.Name) + "requirepass " + sentinelPassword + "\n",
-	}
+	o := ha.Options{Strict: t.mode.isStrict(), Sharded: t.mode == strictCluster}
 	if o.Sharded && t.feature.tls {
 		o.Lines = tlsBusConfig
 	}
@@ -106,14 +94,13 @@ func (t *trial) addSentinelFleet() (*sentinelFleet, error) {
 		if err != nil {
 			return nil, err
 		}
-		primary := t.machines[0].server.node
-		err = errors.Join(m.server.configure(o.ServerConfig(m.server.node, primary)),
-			m.sentinel.configure(o.SentinelConfig(primary)))
+		f.view.Servers = append(f.view.Servers, m.server.node)
+		f.view.Sentinels = append(f.view.Sentinels, m.sentinel.node)
+		err = errors.Join(m.server.configure(o.ServerConfig(m.server.node, f.view.Servers[0])),
+			m.sentinel.configure(t.watchConfig(&f.view)+"requirepass "+sentinelPassword+"\n"))
 		if err != nil {
 			return nil, err
 		}
-		f.view.Servers = append(f.view.Servers, m.server.node)
-		f.view.Sentinels = append(f.view.Sentinels, m.sentinel.node)
 	}
 	t.copies = t.machines
 	return f, nil

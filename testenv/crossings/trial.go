@@ -128,9 +128,7 @@ func (t *trial) create() (err error) {
 	if t.access.host, err = t.bridge.AddHost("clients"); err != nil {
 		return err
 	}
-	if t.compare || t.startsFromShipped() {
-		t.access.base = t.shipped
-	}
+	t.access.base = map[string]string{"server": t.shipped.Server, "sentinel": t.shipped.Sentinel}
 	if t.feature.tls {
 		if err := t.access.useTLS(); err != nil {
 			return err
@@ -152,7 +150,10 @@ func (t *trial) create() (err error) {
 		t.victim = t.copies[t.draw("victim", 2)]
 	}
 	t.say("the primary is %s, and the state's victim %s", t.first.Name, t.victim.Name)
-	return errors.Join(t.do(t.state.prepare), t.do(t.event.install))
+	for _, p := range t.processes() {
+		err = errors.Join(err, p.omit(t.refused))
+	}
+	return errors.Join(err, t.do(t.state.prepare), t.do(t.event.install))
 }
 
 func (t *trial) start() error {
@@ -220,21 +221,8 @@ func (t *trial) cross() (err error) {
 		return err
 	}
 	t.check(checkService, t.clients.sendBatch())
-	if t.state.fault {
-		if err := t.topology.setSilenceMax(downAfter); err != nil {
-			return err
-		}
-	}
-	t.say("state: %s", t.state.name)
-	if err := t.do(t.state.enter); err != nil {
+	if err := t.enterState(); err != nil {
 		return err
-	}
-	pause(t.ctx, loadTime)
-	t.observeService("before the event", true)
-	if !t.state.fault && t.event.harm != harmless {
-		if err := t.topology.setSilenceMax(downAfter); err != nil {
-			return err
-		}
 	}
 	t.say("event: %s", t.event.name)
 	if err := t.event.happen(t); err != nil || t.event.harm.checksItself() {
@@ -264,6 +252,30 @@ func (t *trial) cross() (err error) {
 	return nil
 }
 
+// enterState leaves the fleet as the event is to find it.
+func (t *trial) enterState() error {
+	if t.state.fault {
+		if err := t.setSilenceMax(downAfter); err != nil {
+			return err
+		}
+	}
+	t.say("state: %s", t.state.name)
+	if err := errors.Join(t.reinstate(), t.do(t.state.enter)); err != nil {
+		return err
+	}
+	pause(t.ctx, loadTime)
+	t.observeService("before the event", true)
+	if !t.state.fault && t.event.harm != harmless {
+		if err := t.setSilenceMax(downAfter); err != nil {
+			return err
+		}
+	}
+	if t.stateStrikesPrimary() {
+		return nil
+	}
+	return t.reinstate()
+}
+
 func (t *trial) underLoad() error {
 	err := t.clients.tryService()
 	if err == nil && t.feature.traffic != nil && !t.clients.trafficServed.Load() {
@@ -291,7 +303,7 @@ func (t *trial) repair() error {
 	if err := t.await(recoveryMax, recovered); err != nil {
 		return err
 	}
-	if err := t.topology.setSilenceMax(calmDownAfter); err != nil {
+	if err := t.setSilenceMax(calmDownAfter); err != nil {
 		return err
 	}
 	return t.await(recoveryMax, recovered)
@@ -344,16 +356,6 @@ func (t *trial) isolate(m *machine) error {
 	}
 	m.isolated.Store(true)
 	return lab.Partition([]*lab.Host{m.Host}, others)
-}
-
-// write sends commands to the initial primary.
-func (t *trial) write(commands ...command) error {
-	for batch := range slices.Chunk(commands, batchCommands) {
-		if _, err := t.first.server.pipeline(patience, batch...); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // setEverywhere changes directives on all servers, and in their files.
