@@ -34,7 +34,7 @@ const (
 )
 
 // grave lists the checks whose failure a busy machine cannot explain. A trial that fails one is never retried.
-var grave = []check{checkLoss, checkErasure, checkDiscard, checkEquality, checkPanic}
+var grave = []check{checkLoss, checkDoubling, checkErasure, checkDiscard, checkEquality, checkPanic}
 
 type failure struct {
 	check check
@@ -157,6 +157,20 @@ func (t *trial) audit(recovered time.Duration) {
 	if t.compare {
 		t.check(checkSetup, t.await(patience, func() error { return t.countCosts(*final) }))
 	}
+}
+
+// auditPrimary checks the promised writes of a strict fleet that is not whole, provided that a primary serves.
+func (t *trial) auditPrimary() {
+	if !t.mode.isStrict() || !t.keepsCounters() {
+		return
+	}
+	due := history.Journal{Writes: t.clients.Writes()}
+	served, err := t.clients.readJournal()
+	if err != nil {
+		t.say("no primary serves the writes: %v", err)
+		return
+	}
+	t.check(checkLoss, describeLoss(due.Audit(served).Lost))
 }
 
 // auditJournal checks that final has every acknowledged write that began at promisedFrom or later, and no refused

@@ -125,3 +125,18 @@ func (c *clients) tryService() error {
 	_, err = traffic.Exchange(conn, askMax, command{"SCARD", journalKey})
 	return err
 }
+
+// readJournal returns the numbers that the primary has. A write on either side proves that no replica has answered.
+func (c *clients) readJournal() ([]int64, error) {
+	conn, err := c.connect()
+	if err != nil {
+		return nil, err
+	}
+	defer conn.Close()
+	write := command{"SET", tag + "scratch", 1}
+	replies, err := traffic.Exchange(conn, askMax, write, command{"SMEMBERS", journalKey}, write)
+	if err != nil {
+		return nil, err
+	}
+	return history.ParseNumbers(texts(replies[1]))
+}

@@ -127,6 +127,7 @@ func TestOnlyDoubtfulTrialsAreRepeated(t *testing.T) {
 		"fails twice":            {first: []failure{stalled}, second: []failure{stalled}, repeats: 1, fails: true},
 		"is interrupted":         {first: []failure{stalled}, interrupted: true, repeats: 1, fails: true},
 		"loses writes":           {first: beside(checkLoss), fails: true},
+		"doubles writes":         {first: beside(checkDoubling), fails: true},
 		"discards keys":          {first: beside(checkDiscard), fails: true},
 		"diverges":               {first: beside(checkEquality), fails: true},
 		"panics":                 {first: beside(checkPanic), fails: true},

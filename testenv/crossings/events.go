@@ -25,7 +25,8 @@ const (
 	// operated is a random sequence of an operator's actions, which may do any kind of harm. Such an event repairs and
 	// checks the fleet itself.
 	operated
-	// foretold kills the primary or a machine after a [breakage], and checks only whether the outcome was predicted.
+	// foretold kills the primary or a machine after a [breakage], checks whether the outcome was predicted, and
+	// repairs nothing.
 	foretold
 	// mistaken is one wrong action of an operator, which may cost served data but no file's last copy of a write. Such an
 	// event repairs and checks the fleet itself.

@@ -88,6 +88,7 @@ func breakAndCompare(t *trial) error {
 	for _, f := range forecasts {
 		t.check(checkForecast, f.compare(s.loss, lost.server.node.Addr, outage))
 	}
+	t.auditPrimary()
 	return nil
 }
 

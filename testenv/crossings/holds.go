@@ -29,6 +29,9 @@ func pauseWrites(t *trial) error {
 	pause(t.ctx, pauseTime)
 	t.held.Until = t.now()
 	pause(t.ctx, loadTime) // The server needs time to notice the connections that have just been closed.
+	if t.dropsAbandoned() && !primary.isPrimary() {
+		return errors.New("the primary has changed during the pause, so writes were not held")
+	}
 	return t.await(patience, func() error {
 		_, err := primary.server.ask("CLIENT", "UNPAUSE")
 		return err

@@ -236,6 +236,7 @@ func (t *trial) cross() (err error) {
 	t.say("repairing")
 	if err := t.repair(); err != nil {
 		t.check(checkRecovery, err)
+		t.auditPrimary()
 		return nil
 	}
 	recovered := t.now()
