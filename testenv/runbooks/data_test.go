@@ -29,7 +29,7 @@ func passSecond(s *site) time.Time {
 
 // onlyFile returns the name of the one file on the desk that matches a pattern.
 func onlyFile(s *site, pattern string) string {
-	files, err := filepath.Glob(s.desk.path(pattern))
+	files, err := filepath.Glob(s.desk.Path(pattern))
 	if err != nil || len(files) != 1 {
 		s.t.Fatalf("%s matches %v (%v)", pattern, files, err)
 	}

@@ -155,9 +155,7 @@ func loseSentinels(s *site) {
 func useFrontPort(s *site) {
 	command := fill(strings.TrimSpace(s.page.block(" front ")),
 		"secret", s.sentinelPassword, "valkey-sentinel", "exec valkey-sentinel")
-	front := testenv.Process{Name: "front", LogFile: s.desk.path("front.log"), Enter: s.desk.Run}
-	front.Watch(s.t)
-	noError(s.t, front.Start(s.desk.command(s.t.Context(), "bash", "-c", command+" $(cat /run/site/tls-options)")))
+	noError(s.t, s.desk.newProcess("front", "bash", "-c", command+" $(cat /run/site/tls-options)").Start())
 	client := redis.NewClient(&redis.Options{Addr: "127.0.0.1:6400", Dialer: s.dial, Password: s.password})
 	defer client.Close()
 	s.await("the front port", func() error { return client.Ping(s.t.Context()).Err() })

@@ -11,7 +11,6 @@ import (
 	"syscall"
 	"testing"
 
-	"valkey/testenv"
 	"valkey/testenv/lab"
 )
 
@@ -28,30 +27,27 @@ type machine struct {
 	server, sentinel *service
 }
 
-// path returns where the test finds one of the machine's files.
-func (m *machine) path(file string) string { return filepath.Join(m.Dir, file) }
-
-func (m *machine) read(file string) string { return readFile(m.t, m.path(file)) }
+func (m *machine) read(file string) string { return readFile(m.t, m.Path(file)) }
 
 func (m *machine) write(file, text string) {
-	noError(m.t, os.MkdirAll(filepath.Dir(m.path(file)), 0o755))
-	noError(m.t, os.WriteFile(m.path(file), []byte(text), 0o600))
+	noError(m.t, os.MkdirAll(filepath.Dir(m.Path(file)), 0o755))
+	noError(m.t, os.WriteFile(m.Path(file), []byte(text), 0o600))
 }
 
 // copyFrom replaces one of the machine's folders by that of another.
 func (m *machine) copyFrom(other *machine, folder string) {
-	noError(m.t, os.RemoveAll(m.path(folder)))
-	noError(m.t, os.CopyFS(m.path(folder), os.DirFS(other.path(folder))))
+	noError(m.t, os.RemoveAll(m.Path(folder)))
+	noError(m.t, os.CopyFS(m.Path(folder), os.DirFS(other.Path(folder))))
 }
 
 func (m *machine) makeRoot() {
 	for _, folder := range []string{
 		"usr", "opt/valkey", "run/site", "proc", "root", "tmp", "backups", dataFolder, "var/lib/valkey-sentinel",
 	} {
-		noError(m.t, os.MkdirAll(m.path(folder), 0o755))
+		noError(m.t, os.MkdirAll(m.Path(folder), 0o755))
 	}
 	for _, folder := range []string{"bin", "lib", "lib64"} {
-		noError(m.t, os.Symlink("usr/"+folder, m.path(folder)))
+		noError(m.t, os.Symlink("usr/"+folder, m.Path(folder)))
 	}
 	m.write("/dev/null", "")
 	m.write("/etc/passwd", "root:x:0:0::/root:/bin/sh\nvalkey:x:0:0::/root:/bin/sh\n")
@@ -67,9 +63,21 @@ func (m *machine) makeRoot() {
 func (m *machine) command(ctx context.Context, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, m.enter[0], m.enter[1:]...)
 	cmd.Args = append(cmd.Args, args...)
-	// Dozens of mostly idle processes take less CPU if each has one core.
-	cmd.Env = []string{"PATH=/usr/sbin:/usr/bin", "HOME=/root", "GOMAXPROCS=1", "MACHINE=" + m.IP.String()}
+	cmd.Env = m.environment()
 	return cmd
+}
+
+func (m *machine) environment() []string {
+	// Dozens of mostly idle processes take less CPU if each has one core.
+	return []string{"PATH=/usr/sbin:/usr/bin", "HOME=/root", "GOMAXPROCS=1", "MACHINE=" + m.IP.String()}
+}
+
+// newProcess returns a program that runs below the machine's root folder, until the test ends.
+func (m *machine) newProcess(name string, command ...string) *lab.Service {
+	process := m.NewService(name, command...)
+	process.Wrapper, process.Env = m.enter, m.environment()
+	process.Watch(m.t)
+	return process
 }
 
 // service is a machine's server or sentinel. It is installed if its configuration file exists.
@@ -80,20 +88,17 @@ type service struct {
 
 	// mu guards process, which the stand-in for systemctl uses too.
 	mu      sync.Mutex
-	process testenv.Process
+	process *lab.Service
 }
 
 func (m *machine) newService(program, file string, port int) *service {
-	v := &service{machine: m, program: program, file: file, port: port}
-	v.process = testenv.Process{Name: m.Name + "-" + program, LogFile: m.path(program + ".log"), Enter: m.Run}
-	v.process.Watch(m.t)
-	return v
+	return &service{machine: m, program: program, file: file, port: port, process: m.newProcess(program, program, file)}
 }
 
 func (v *service) addr() string { return fmt.Sprint(v.machine.IP, ":", v.port) }
 
 func (v *service) installed() bool {
-	_, err := os.Stat(v.machine.path(v.file))
+	_, err := os.Stat(v.machine.Path(v.file))
 	return err == nil
 }
 
@@ -103,27 +108,17 @@ func (v *service) configure(lines string) { v.machine.write(v.file, v.machine.re
 func (v *service) start() error {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if v.process.Running() {
-		return nil
-	}
-	ctx := v.machine.t.Context()
-	if err := v.process.Start(v.machine.command(ctx, v.program, v.file)); err != nil {
+	if err := v.process.Start(); err != nil {
 		return err
 	}
-	err := testenv.Poll(ctx, testenv.Patience, func() error {
-		if !v.process.Running() {
-			return nil
-		}
+	ctx := v.machine.t.Context()
+	return v.process.AwaitReady(ctx, func() error {
 		conn, err := v.machine.Dial(ctx, v.addr())
 		if err != nil {
 			return err
 		}
 		return conn.Close()
 	})
-	if !v.process.Running() {
-		return errors.New(v.process.Name + " has exited:\n" + v.process.LogTail())
-	}
-	return err
 }
 
 func (v *service) stop() error { return v.end(syscall.SIGTERM) }
@@ -137,8 +132,7 @@ func (v *service) restart() error { return errors.Join(v.stop(), v.start()) }
 func (v *service) end(signal syscall.Signal) error {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	v.process.Signal(signal)
-	if !v.process.EndWithin(testenv.Patience) {
+	if !v.process.End(signal) {
 		return errors.New(v.process.Name + " does not stop")
 	}
 	return nil

@@ -7,11 +7,11 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/redis/go-redis/v9"
 
 	"valkey/testenv"
+	"valkey/testenv/lab"
 )
 
 type topology string
@@ -104,19 +104,9 @@ func addrs(services []*service) (list []string) {
 	return list
 }
 
-func (s *site) start(services ...*service) { s.atOnce((*service).start, services) }
-func (s *site) stop(services ...*service)  { s.atOnce((*service).stop, services) }
-func (s *site) kill(services ...*service)  { s.atOnce((*service).kill, services) }
-
-func (s *site) atOnce(act func(*service) error, services []*service) {
-	failures := make([]error, len(services))
-	var group sync.WaitGroup
-	for i, v := range services {
-		group.Go(func() { failures[i] = act(v) })
-	}
-	group.Wait()
-	noError(s.t, errors.Join(failures...))
-}
+func (s *site) start(services ...*service) { noError(s.t, lab.Each(services, (*service).start)) }
+func (s *site) stop(services ...*service)  { noError(s.t, lab.Each(services, (*service).stop)) }
+func (s *site) kill(services ...*service)  { noError(s.t, lab.Each(services, (*service).kill)) }
 
 // shutDown stops all sentinels, then the replicas, then the primaries.
 func (s *site) shutDown() {
