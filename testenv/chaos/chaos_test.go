@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"os"
 	"slices"
@@ -18,23 +17,6 @@ import (
 	"valkey/testenv"
 	"valkey/testenv/history"
 )
-
-func TestOnlyAPromiseMakesARefusal(t *testing.T) {
-	for err, want := range map[error]history.Outcome{
-		nil:                                       history.Acknowledged,
-		errors.New("NOSYNCREPLICAS no set"):       history.Refused,
-		fmt.Errorf("%w: %w", errNotSent, io.EOF):  history.Refused,
-		errors.New("UNCOMMITTED role lost"):       history.Unknown,
-		errors.New("within EXEC: READONLY"):       history.Unknown,
-		errors.New("ERR something that is wrong"): history.Unknown,
-		io.EOF:                 history.Unknown,
-		os.ErrDeadlineExceeded: history.Unknown,
-	} {
-		if got := outcome(err); got != want {
-			t.Errorf("%v: outcome %d, want %d", err, got, want)
-		}
-	}
-}
 
 func TestBothClientsRepliesFlattenAlike(t *testing.T) {
 	raw := []any{[]any{testenv.Null("$-1"), "7"}, testenv.Simple("OK"), int64(2)}
@@ -102,8 +84,8 @@ func TestOnlyAcknowledgedWritesEndAnOutage(t *testing.T) {
 	for until, want := range map[time.Duration]time.Duration{9: 6, 20: 12} {
 		var r result
 		r.tally(operations, history.Journal{}, 1, until)
-		if r.outage != want {
-			t.Errorf("until %d: outage %d, want %d", until, r.outage, want)
+		if r.outage.Length() != want {
+			t.Errorf("until %d: outage %d, want %d", until, r.outage.Length(), want)
 		}
 	}
 }

@@ -14,7 +14,9 @@ import (
 
 	"valkey/testenv"
 	"valkey/testenv/ha"
+	"valkey/testenv/history"
 	"valkey/testenv/lab"
+	"valkey/testenv/traffic"
 )
 
 const (
@@ -24,13 +26,7 @@ const (
 	hasty, patient = time.Second, 10 * time.Second
 )
 
-// silent keeps go-redis' log of lost connections out of the timeline.
-type silent struct{}
-
-func (silent) Printf(context.Context, string, ...any) {}
-
 func (f *sentinelFleet) clients() ([]*client, error) {
-	redis.SetLogger(silent{})
 	var all []*client
 	for _, h := range []*lab.Host{f.near, f.far} {
 		unchanged, err := f.unchangedClients(h)
@@ -51,40 +47,29 @@ func (f *sentinelFleet) clients() ([]*client, error) {
 }
 
 // dialPrimary connects to a server, and checks its role as Sentinel's guidelines for clients require.
-func dialPrimary(ctx context.Context, from *lab.Host, addr string) (*net.TCPConn, error) {
-	conn, err := from.Dial(ctx, addr)
+func dialPrimary(from *lab.Host, addr string) (*testenv.Client, error) {
+	conn, err := from.Connect(addr, dialMax)
 	if err != nil {
 		return nil, err
 	}
-	reply, err := exchange(testenv.NewClient(conn), dialMax, []any{"ROLE"})
+	reply, err := conn.Ask(dialMax, "ROLE")
 	if role, _ := reply.([]any); err == nil && (len(role) == 0 || role[0] != "master") {
 		err = fmt.Errorf("%s is not a primary", addr)
 	}
 	if err != nil {
-		_ = conn.Close() // nothing was sent that matters
+		conn.Close()
 		return nil, err
 	}
 	return conn, nil
 }
 
-// exchange sends commands in one write, and returns the last reply or the first error.
-func exchange(c *testenv.Client, limit time.Duration, commands ...[]any) (reply any, err error) {
-	var request []byte
-	for _, words := range commands {
-		request = testenv.AppendCommand(request, words...)
-	}
-	if err := c.Send(request); err != nil {
+// exchange returns the last reply of a [traffic.Exchange].
+func exchange(c *testenv.Client, limit time.Duration, commands ...[]any) (any, error) {
+	replies, err := traffic.Exchange(c, limit, commands...)
+	if err != nil {
 		return nil, err
 	}
-	for range commands {
-		if reply, err = c.ReadWithin(limit); err != nil {
-			return nil, err
-		}
-		if text, failed := reply.(testenv.Error); failed {
-			return nil, errors.New(string(text))
-		}
-	}
-	return reply, nil
+	return replies[len(replies)-1], nil
 }
 
 func subscribe(n *ha.Node, channel string) (*testenv.Client, error) {
@@ -111,7 +96,7 @@ type rawClient struct {
 func (c *rawClient) do(commands ...[]any) (any, error) {
 	if c.conn == nil {
 		if err := c.connect(); err != nil {
-			return nil, fmt.Errorf("%w: %w", errNotSent, err)
+			return nil, fmt.Errorf("%w: %w", history.ErrNotSent, err)
 		}
 	}
 	if len(commands) > 1 {
@@ -125,22 +110,15 @@ func (c *rawClient) do(commands ...[]any) (any, error) {
 }
 
 func (c *rawClient) connect() error {
-	ctx, cancel := context.WithTimeout(context.Background(), dialMax)
-	defer cancel()
 	c.asked++
-	sentinel, err := c.host.Dial(ctx, c.sentinels[c.asked%len(c.sentinels)])
+	sentinel, err := c.host.Connect(c.sentinels[c.asked%len(c.sentinels)], dialMax)
 	if err != nil {
 		return err
 	}
-	question := testenv.NewClient(sentinel)
-	defer question.Close()
-	reply, err := exchange(question, dialMax, []any{"SENTINEL", "GET-MASTER-ADDR-BY-NAME", ha.Name})
-	if err != nil {
-		return err
-	}
-	conn, err := dialPrimary(ctx, c.host, strings.Join(flatten(reply), ":"))
+	defer sentinel.Close()
+	reply, err := sentinel.Ask(dialMax, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", ha.Name)
 	if err == nil {
-		c.conn = testenv.NewClient(conn)
+		c.conn, err = dialPrimary(c.host, strings.Join(flatten(reply), ":"))
 	}
 	return err
 }
@@ -222,7 +200,7 @@ func (c *watchedConn) Read(b []byte) (int, error) {
 // refuses reports whether the first bytes of an answer promise that the request was not executed.
 func refuses(answer string) bool {
 	text, failed := strings.CutPrefix(answer, "-")
-	return failed && isRefusal(text) || strings.Contains(answer, "\r\n-EXECABORT ")
+	return failed && history.IsRefusal(text) || strings.Contains(answer, "\r\n-EXECABORT ")
 }
 
 func (c *libraryClient) do(commands ...[]any) (any, error) {
@@ -232,7 +210,7 @@ func (c *libraryClient) do(commands ...[]any) (any, error) {
 	case err == nil:
 		return reply, nil
 	case c.open == 0:
-		return nil, fmt.Errorf("%w: %w", errNotSent, err)
+		return nil, fmt.Errorf("%w: %w", history.ErrNotSent, err)
 	default:
 		// The prefix keeps err from counting as a refusal (not executed), since an earlier attempt may have been executed.
 		return nil, fmt.Errorf("sent, and then: %w", err)

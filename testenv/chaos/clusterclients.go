@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
-	"time"
 
 	"github.com/redis/go-redis/v9"
 	"github.com/valkey-io/valkey-go"
@@ -20,7 +19,6 @@ import (
 
 // clients returns two clients of each library, which use the library's built-in redirections and retries.
 func (f *clusterFleet) clients() (all []*client, err error) {
-	redis.SetLogger(silent{})
 	for range 2 {
 		for _, open := range []func(*lab.Host, []string) (session, error){openRedisPy, openValkeyGo, openGoRedis} {
 			s, err := open(f.users, f.view.Addrs())
@@ -68,20 +66,8 @@ type goRedisCluster struct{ *redis.ClusterClient }
 func openGoRedis(h *lab.Host, addrs []string) (session, error) {
 	return goRedisCluster{redis.NewClusterClient(&redis.ClusterOptions{
 		Addrs: addrs, DialTimeout: dialMax, ReadTimeout: patient,
-		Dialer: func(ctx context.Context, _, addr string) (net.Conn, error) {
-			return dialFrom(ctx, h, addr, dialMax)
-		},
+		Dialer: h.DialerWithin(dialMax),
 	})}, nil
-}
-
-func dialFrom(ctx context.Context, h *lab.Host, addr string, limit time.Duration) (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
-	conn, err := h.Dial(ctx, addr)
-	if err != nil {
-		return nil, err
-	}
-	return conn, nil
 }
 
 func (c goRedisCluster) do(commands ...[]any) (any, error) { return sendByGoRedis(c, commands) }
@@ -96,7 +82,7 @@ func newValkeyGo(h *lab.Host, addrs []string) (valkeyGoCluster, error) {
 	c, err := valkey.NewClient(valkey.ClientOption{
 		InitAddress: slices.Clone(addrs),
 		DialCtxFn: func(ctx context.Context, addr string, _ *net.Dialer, _ *tls.Config) (net.Conn, error) {
-			return dialFrom(ctx, h, addr, dialMax)
+			return h.DialerWithin(dialMax)(ctx, "tcp", addr)
 		},
 	})
 	return valkeyGoCluster{c}, err

@@ -186,10 +186,16 @@ func (f *sentinelFleet) erase(victim *lab.Host, wipe func(*lab.Host) error) erro
 
 func (f *sentinelFleet) freeze(ctx context.Context, victim *lab.Host) error {
 	f.say("  pausing %s", victim.Name)
-	if err := victim.Pause(); err != nil {
+	return f.afflict(ctx, victim, lab.Freeze)
+}
+
+// afflict lets a fault of a process last for a while.
+func (f *sentinelFleet) afflict(ctx context.Context, victim *lab.Host, strike func(pid int) (lab.Repair, error)) error {
+	repair, err := strike(victim.PID())
+	if err != nil {
 		return err
 	}
-	return errors.Join(f.linger(ctx), victim.Resume())
+	return errors.Join(f.linger(ctx), repair())
 }
 
 func (f *sentinelFleet) cutOff(side hosts) error {

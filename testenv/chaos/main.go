@@ -19,6 +19,8 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/redis/go-redis/v9/logging"
+
 	"valkey/testenv/lab"
 )
 
@@ -67,6 +69,7 @@ func main() {
 	flag.BoolVar(&o.lazySync, "everysec", false, "appendfsync everysec in place of always, and so no kill-all")
 	flag.BoolVar(&o.demo, "demo", false, "isolate the primary in each mode; async must lose writes, and strict none")
 	flag.Parse()
+	logging.Disable()              // go-redis would log every lost connection.
 	signal.Ignore(syscall.SIGPIPE) // A closed standard output would otherwise end the run and leave its containers behind.
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()

@@ -1,10 +1,7 @@
 package main
 
 import (
-	"errors"
 	"fmt"
-	"slices"
-	"strings"
 
 	"valkey/testenv"
 	"valkey/testenv/history"
@@ -81,27 +78,4 @@ func flatten(reply any) []string {
 func isNull(reply any) bool {
 	_, null := reply.(testenv.Null)
 	return null || reply == nil
-}
-
-// errNotSent marks a failure of a request that no server can have executed.
-var errNotSent = errors.New("not sent")
-
-// refusals are the error codes that promise that nothing was executed. The checks verify that promise.
-var refusals = []string{
-	"READONLY", "NOSYNCREPLICAS", "LOADING", "MASTERDOWN", "EXECABORT", "MOVED", "CLUSTERDOWN", "SLOTDOWN",
-}
-
-func isRefusal(text string) bool {
-	code, _, _ := strings.Cut(text, " ")
-	return slices.Contains(refusals, code)
-}
-
-func outcome(err error) history.Outcome {
-	if err == nil {
-		return history.Acknowledged
-	}
-	if errors.Is(err, errNotSent) || isRefusal(err.Error()) {
-		return history.Refused
-	}
-	return history.Unknown
 }

@@ -31,10 +31,9 @@ type result struct {
 	// tracked counts the acknowledged writes of unique numbers (the journal), each of which is checked for loss.
 	tracked int
 	// repeated counts the writes that a client library resent. The earlier attempts have an unknown outcome.
-	repeated  int
-	lossy     []history.Period
-	outage    time.Duration
-	outageEnd time.Duration
+	repeated int
+	lossy    []history.Period
+	outage   history.Period
 	// audited is false if the final state could not be read.
 	audited  bool
 	findings history.Findings
@@ -46,11 +45,10 @@ type result struct {
 // judge checks the records of a workload, and leaves the evidence in the run's folder.
 func (r *result) judge(ctx context.Context, w *workload, final []int64, readable bool) error {
 	var operations []history.Operation
-	journal := history.Journal{Lossy: r.lossy}
+	journal := history.Journal{Writes: w.Writes(), Lossy: r.lossy}
 	for _, c := range w.clients {
 		operations, r.repeated = append(operations, c.operations...), r.repeated+c.repeated
-		journal.Writes = append(journal.Writes, c.journal.Writes...)
-		journal.Lookups = append(journal.Lookups, c.journal.Lookups...)
+		journal.Lookups = append(journal.Lookups, c.lookups...)
 	}
 	r.tally(operations, journal, w.from, w.until)
 	r.audited = readable
@@ -85,12 +83,7 @@ func (r *result) tally(operations []history.Operation, j history.Journal, from, 
 	for _, l := range j.Lookups {
 		count(l.Span, false)
 	}
-	slices.Sort(moments)
-	for i, at := range moments[1:] {
-		if gap := at - moments[i]; gap > r.outage {
-			r.outage, r.outageEnd = gap, at
-		}
-	}
+	r.outage = history.LongestGap(moments)
 }
 
 // draw writes HTML diagrams of the histories of the first objects that did not pass. If all passed, it draws one of
@@ -98,7 +91,7 @@ func (r *result) tally(operations []history.Operation, j history.Journal, from, 
 func (r *result) draw(operations []history.Operation) error {
 	objects := slices.Concat(r.verdict.Illegal, r.verdict.Undecided)
 	if len(objects) == 0 && len(operations) > 0 {
-		objects = []string{objectName(kinds[0], r.outageEnd)}
+		objects = []string{objectName(kinds[0], r.outage.Until)}
 	}
 	for _, object := range objects[:min(len(objects), picturesMax)] {
 		var page bytes.Buffer
@@ -195,8 +188,8 @@ func (r *result) rows() [][2]string {
 		{"histories linearizable", fmt.Sprint(r.verdict.Linearizable)},
 		{"histories not linearizable", fmt.Sprint(len(r.verdict.Illegal))},
 		{"histories undecided in time", fmt.Sprint(len(r.verdict.Undecided))},
-		{"longest time without a writable primary", fmt.Sprintf("%.1f s, until %.0f s", r.outage.Seconds(),
-			r.outageEnd.Seconds())},
+		{"longest time without a writable primary", fmt.Sprintf("%.1f s, until %.0f s", r.outage.Length().Seconds(),
+			r.outage.Until.Seconds())},
 	}
 	if r.slots != nil {
 		rows = append(rows, [2]string{"moves completed", fmt.Sprintf("%d of %d begun", r.slots.completed, r.slots.begun)},

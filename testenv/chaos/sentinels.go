@@ -110,15 +110,8 @@ func address(h *lab.Host, port uint16) string { return netip.AddrPortFrom(h.IP, 
 
 func node(h *lab.Host, port uint16) *ha.Node {
 	addr := address(h, port)
-	return &ha.Node{Name: h.Name, Addr: addr, Dial: func(limit time.Duration) (*testenv.Client, error) {
-		ctx, cancel := context.WithTimeout(context.Background(), limit)
-		defer cancel()
-		conn, err := h.Dial(ctx, addr)
-		if err != nil {
-			return nil, err
-		}
-		return testenv.NewClient(conn), nil
-	}}
+	dial := func(limit time.Duration) (*testenv.Client, error) { return h.Connect(addr, limit) }
+	return &ha.Node{Name: h.Name, Addr: addr, Dial: dial}
 }
 
 func (f *sentinelFleet) configureServer(s *shard, h *lab.Host) error {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"slices"
 	"strings"
 	"time"
@@ -13,6 +12,7 @@ import (
 
 	"valkey/internal/slot"
 	"valkey/testenv"
+	"valkey/testenv/history"
 	"valkey/testenv/lab"
 )
 
@@ -22,7 +22,6 @@ const redirectionsMax = 5
 // clients returns a read-only client on each server's host. Each of the two client hosts also gets the libraries' own
 // cluster clients and some of type [plainClient].
 func (f *shardedFleet) clients() (all []*client, err error) {
-	redis.SetLogger(silent{})
 	addrs := f.cluster.Servers().Addrs()
 	for i, h := range f.allServers() {
 		// The reader asks only the server on its own host, so no partition separates the two, and it sees any stale reply.
@@ -93,15 +92,15 @@ func movedTo(err error) (addr string, moved bool) {
 
 func (c *plainClient) send(addr string, commands [][]any) (any, error) {
 	if c.conns[addr] == nil {
-		conn, err := dialFrom(context.Background(), c.host, addr, dialMax)
+		conn, err := c.host.Connect(addr, dialMax)
 		if err != nil {
-			return nil, fmt.Errorf("%w: %w", errNotSent, err)
+			return nil, fmt.Errorf("%w: %w", history.ErrNotSent, err)
 		}
-		c.conns[addr] = testenv.NewClient(conn)
+		c.conns[addr] = conn
 	}
 	reply, err := exchange(c.conns[addr], c.patience, commands...)
 	// More replies may still arrive, so the connection cannot be reused.
-	if err != nil && (len(commands) > 1 || !isRefusal(err.Error())) {
+	if err != nil && (len(commands) > 1 || !history.IsRefusal(err.Error())) {
 		c.conns[addr].Close()
 		delete(c.conns, addr)
 	}
@@ -117,10 +116,8 @@ func (c *plainClient) close() {
 // unchangedClients are the libraries' cluster clients, which know only the servers' addresses.
 func (f *shardedFleet) unchangedClients(h *lab.Host, addrs []string) ([]*client, error) {
 	goRedis := goRedisCluster{redis.NewClusterClient(&redis.ClusterOptions{
-		Addrs: addrs,
-		Dialer: func(ctx context.Context, _, addr string) (net.Conn, error) {
-			return dialFrom(ctx, h, addr, goRedisDialMax)
-		},
+		Addrs:  addrs,
+		Dialer: h.DialerWithin(goRedisDialMax),
 	})}
 	valkeyGo, err := newValkeyGo(h, addrs)
 	if err != nil {

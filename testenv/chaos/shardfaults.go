@@ -7,8 +7,6 @@ import (
 	"path/filepath"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"valkey/testenv"
 	"valkey/testenv/lab"
 )
@@ -139,13 +137,7 @@ func (f *shardedFleet) stepClocks(ctx context.Context) error {
 func (f *shardedFleet) fillDisk(ctx context.Context) error {
 	victim := f.pick(hosts{f.primary, f.replica()})
 	f.say("  the files of %s cannot grow; the primary is %s", victim.Name, f.primary.Name)
-	limit := func(bytes uint64) error {
-		return unix.Prlimit(victim.PID(), unix.RLIMIT_FSIZE, &unix.Rlimit{Cur: bytes, Max: unix.RLIM_INFINITY}, nil)
-	}
-	if err := errors.Join(limit(0), f.linger(ctx)); err != nil {
-		return err
-	}
-	if err := limit(unix.RLIM_INFINITY); err != nil && !errors.Is(err, unix.ESRCH) {
+	if err := f.afflict(ctx, victim, lab.RefuseWrites); err != nil {
 		return err
 	}
 	if err := testenv.Pause(ctx, exitMax); err != nil || victim.Crashed() == nil {

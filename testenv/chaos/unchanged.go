@@ -5,7 +5,6 @@ import (
 	_ "embed"
 	"errors"
 	"math/rand/v2"
-	"net"
 	"slices"
 	"strings"
 	"syscall"
@@ -58,25 +57,18 @@ func (f *sentinelFleet) unchangedClients(h *lab.Host) ([]*client, error) {
 	return append(all, &client{host: h, unchanged: python}), err
 }
 
-// push sends one pipeline, and records each push in the client's journal.
+// push sends one pipeline, and records each push in the journal.
 func (w *workload) push(c *client, rng *rand.Rand) error {
 	var commands [][]any
-	numbers, padding := make([]int64, 1+rng.IntN(pushesMax)), strings.Repeat("x", paddingBytes)
-	for i := range numbers {
-		numbers[i] = w.numbers.Add(1)
-		list := partKey(listKey, w.partOf(numbers[i]))
-		commands = append(commands, []any{"RPUSH", list, numbers[i]}, []any{"EXISTS", "{" + list + "}" + padding})
+	writes, padding := make([]history.Write, 1+rng.IntN(pushesMax)), strings.Repeat("x", paddingBytes)
+	for i := range writes {
+		writes[i] = w.Begin()
+		list := partKey(listKey, w.partOf(writes[i].Number))
+		commands = append(commands, []any{"RPUSH", list, writes[i].Number}, []any{"EXISTS", "{" + list + "}" + padding})
 	}
-	span := history.Span{Client: c.id, Call: time.Since(w.began)}
 	errs := c.unchanged.pipeline(commands)
-	span.Return = time.Since(w.began)
-	for i, n := range numbers {
-		span.Outcome = outcome(errs[2*i])
-		c.journal.Writes = append(c.journal.Writes, history.Write{Span: span, Number: n, Retried: true})
-		if span.Outcome == history.Acknowledged {
-			w.acknowledged.Add(1)
-			c.wrote[w.partOf(n)].Store(int64(span.Call))
-		}
+	for i, write := range writes {
+		w.record(c, write, errs[2*i])
 	}
 	return errors.Join(errs...)
 }
@@ -90,9 +82,7 @@ func openGoRedisFailover(h *lab.Host, sentinels []string) (pipeliner, error) {
 	if err != nil {
 		return nil, err
 	}
-	o.Dialer = func(ctx context.Context, _, addr string) (net.Conn, error) {
-		return dialFrom(ctx, h, addr, goRedisDialMax)
-	}
+	o.Dialer = h.DialerWithin(goRedisDialMax)
 	return goRedisFailover{redis.NewFailoverClient(o)}, nil
 }
 

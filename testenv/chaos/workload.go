@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
-	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -51,7 +50,7 @@ type client struct {
 
 	id         int
 	operations []history.Operation
-	journal    history.Journal
+	lookups    []history.Lookup
 	// repeated counts the writes that the client library resent, among those that are checked for linearizability.
 	repeated int
 	// wrote holds, for each part of the journal, the start time of the client's last acknowledged write, as a
@@ -61,13 +60,11 @@ type client struct {
 
 // workload drives the clients of a run. Their records may be read only after it has stopped.
 type workload struct {
+	history.Recorder
 	clients []*client
 	// thinkMax is a client's longest pause after a successful request.
-	thinkMax    time.Duration
-	began       time.Time
-	from, until time.Duration
-	// numbers is a counter that makes every written value unique.
-	numbers      atomic.Int64
+	thinkMax     time.Duration
+	from, until  time.Duration
 	acknowledged atomic.Int64
 	// journals is the number of parts into which the journal (the collection of all written numbers) is split, each under
 	// its own keys.
@@ -92,7 +89,8 @@ func partKey(name string, part int) string {
 }
 
 func startWorkload(clients []*client, o options, began time.Time) *workload {
-	w := &workload{clients: clients, thinkMax: o.think, began: began, from: time.Since(began), journals: 1}
+	w := &workload{clients: clients, thinkMax: o.think, from: time.Since(began), journals: 1}
+	w.Began = began
 	if o.mode == strictCluster {
 		w.journals = journalsMax
 	}
@@ -151,8 +149,8 @@ func (w *workload) requestAny(c *client, rng *rand.Rand) error {
 		return w.lookUp(c, rng)
 	default:
 		verbs := kinds[i].verbs
-		action := history.Action{Verb: verbs[rng.IntN(len(verbs))], Value: w.numbers.Add(1)}
-		return w.operate(c, objectName(kinds[i], time.Since(w.began)), action)
+		action := history.Action{Verb: verbs[rng.IntN(len(verbs))], Value: w.Number()}
+		return w.operate(c, objectName(kinds[i], time.Since(w.Began)), action)
 	}
 }
 
@@ -162,7 +160,7 @@ func (w *workload) readAny(c *client, rng *rand.Rand) error {
 		return w.lookUp(c, rng)
 	}
 	k := kinds[rng.IntN(len(kinds))]
-	return w.operate(c, objectName(k, time.Since(w.began)), history.Action{Verb: k.verbs[0]})
+	return w.operate(c, objectName(k, time.Since(w.Began)), history.Action{Verb: k.verbs[0]})
 }
 
 func objectName(k kind, at time.Duration) string {
@@ -170,9 +168,9 @@ func objectName(k kind, at time.Duration) string {
 }
 
 func (w *workload) request(c *client, commands ...[]any) (history.Span, []string, error) {
-	span := history.Span{Client: c.id, Call: time.Since(w.began)}
+	span := history.Span{Client: c.id, Call: time.Since(w.Began)}
 	reply, err := c.do(commands...)
-	span.Return, span.Outcome = time.Since(w.began), outcome(err)
+	span.Return, span.Outcome = time.Since(w.Began), history.OutcomeOf(err)
 	if err != nil {
 		return span, nil, err
 	}
@@ -194,15 +192,23 @@ func (w *workload) operate(c *client, object string, a history.Action) error {
 }
 
 func (w *workload) addToJournal(c *client) error {
-	n := w.numbers.Add(1)
-	part := w.partOf(n)
-	span, _, err := w.request(c, []any{"SADD", partKey(journalKey, part), n})
-	c.journal.Writes = append(c.journal.Writes, history.Write{Span: span, Number: n})
+	write := w.Begin()
+	part := w.partOf(write.Number)
+	_, err := c.do([]any{"SADD", partKey(journalKey, part), write.Number})
+	w.record(c, write, err)
 	if err == nil {
-		w.newest[part].Store(n)
-		c.wrote[part].Store(int64(span.Call))
+		w.newest[part].Store(write.Number)
 	}
 	return err
+}
+
+// record ends a client's tracked write.
+func (w *workload) record(c *client, write history.Write, err error) {
+	write.Client, write.Retried = c.id, c.unchanged != nil
+	if w.End(write, err).Outcome == history.Acknowledged {
+		w.acknowledged.Add(1)
+		c.wrote[w.partOf(write.Number)].Store(int64(write.Call))
+	}
 }
 
 // lookUp reads the newest acknowledged number from a random part of the journal (the collection of all written
@@ -212,7 +218,7 @@ func (w *workload) lookUp(c *client, rng *rand.Rand) error {
 	n := w.newest[part].Load()
 	span, reply, err := w.request(c, []any{"SISMEMBER", partKey(journalKey, part), n})
 	found := slices.Equal(reply, []string{"1"})
-	c.journal.Lookups = append(c.journal.Lookups, history.Lookup{Span: span, Number: n, Found: found})
+	c.lookups = append(c.lookups, history.Lookup{Span: span, Number: n, Found: found})
 	return err
 }
 
@@ -267,15 +273,7 @@ func (w *workload) readBack() ([]int64, error) {
 		}
 		held = slices.Concat(held, members, flatten(pushed))
 	}
-	var numbers []int64
-	for _, text := range held {
-		n, err := strconv.ParseInt(text, 10, 64)
-		if err != nil {
-			return nil, fmt.Errorf("a number of the journal: %w", err)
-		}
-		numbers = append(numbers, n)
-	}
-	return numbers, nil
+	return history.ParseNumbers(held)
 }
 
 // scan returns each member of a set once.
