@@ -53,7 +53,7 @@ func (f *clusterFleet) create() error {
 		program := lab.Program{Folder: folder, Name: serverProgram, Args: []string{filepath.Join(lab.Home, configFile)}}
 		h, err := f.lab.AddHost(fmt.Sprintf("node-%d", i+1), program)
 		if err == nil {
-			err = configure(h, serverPort, ha.NodeConfig+f.serverConfig())
+			err = f.configureServer(h, ha.NodeConfig)
 		}
 		if err != nil {
 			return err

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -34,7 +35,7 @@ var keepReplies = []string{
 // faults returns only faults that the fleet promises to survive: a copy of every acknowledged write remains, and every
 // process comes back.
 func (f *sentinelFleet) faults() []fault {
-	faults := []fault{
+	return []fault{
 		{"kill-primary", f.killPrimary},
 		{"kill-replica", func(ctx context.Context) error { return f.killAndServe(ctx, f.replica()) }},
 		{"kill-sentinels", func(ctx context.Context) error {
@@ -67,11 +68,8 @@ func (f *sentinelFleet) faults() []fault {
 		{"lag-then-kill", f.lagThenKill},
 		{"failover", f.failover},
 		{"rolling-upgrade", f.rollingUpgrade},
+		f.syncingAlways("kill-all", f.killAll), // Under everysec, the files may lack acknowledged writes.
 	}
-	if !f.lazySync { // With appendfsync everysec, the files may lack acknowledged writes.
-		faults = append(faults, fault{"kill-all", f.killAll})
-	}
-	return faults
 }
 
 func (f *sentinelFleet) pick(from hosts) *lab.Host { return from[f.rng.IntN(len(from))] }
@@ -100,7 +98,8 @@ func names(some hosts) string {
 // linger waits a random time while a fault lasts: sometimes too short for detection, mostly much longer than a
 // failover.
 func (f *sentinelFleet) linger(ctx context.Context) error {
-	return testenv.Pause(ctx, f.downAfter/2+time.Duration(f.rng.Int64N(int64(f.downAfter+3*time.Second))))
+	detection := cmp.Or(f.recoveryTime/2, f.downAfter)
+	return testenv.Pause(ctx, detection/2+time.Duration(f.rng.Int64N(int64(detection+3*time.Second))))
 }
 
 func (f *sentinelFleet) kill(victims ...*lab.Host) error {
@@ -146,15 +145,15 @@ func (f *sentinelFleet) killLeaderInFailover(ctx context.Context) error {
 }
 
 // restartUnnoticed stops the primary by calling end, and restarts it before the sentinels find it down, as a supervisor
-// would. A container can take longer to start than down-after, so down-after is raised meanwhile.
+// would. A container can take longer to start than that, so the sentinels are made patient meanwhile.
 func (f *sentinelFleet) restartUnnoticed(ctx context.Context, end func() error) error {
-	if err := f.setDownAfter(ctx, recoveryMax); err != nil {
+	if err := f.setDetection(ctx, recoveryMax, 0); err != nil {
 		return err
 	}
 	if err := errors.Join(end(), f.primary.Start(), f.linger(ctx)); err != nil {
 		return err
 	}
-	return f.setDownAfter(ctx, f.downAfter)
+	return f.setDetection(ctx, f.downAfter, f.recoveryTime)
 }
 
 // outdate kills the primary and adds a replicaof line to its configuration, like a deployment whose files are never
@@ -169,11 +168,6 @@ func (f *sentinelFleet) outdate() error {
 		return err
 	}
 	return os.WriteFile(file, fmt.Appendf(text, "\nreplicaof %v %d\n", f.replica().IP, serverPort), 0o644)
-}
-
-func (f *sentinelFleet) setDownAfter(ctx context.Context, d time.Duration) error {
-	f.say("  setting down-after to %v", d)
-	return f.view.SetDownAfter(ctx, d)
 }
 
 // erase kills a node, and deletes its data with wipe before the node is restarted.

@@ -4,7 +4,8 @@
 // The parts know little of each other. Package lab has containers and cut links, and package history the checkers.
 // workload.go makes the requests, and trial.go is one run of any [fleet]. Only sentinels.go, faults.go, clients.go
 // and unchanged.go know of Sentinel, and only cluster.go and clusterclients.go of clusters. The files whose names
-// begin with shard make a strict cluster of several such fleets, and mover.go keeps its slots moving.
+// begin with shard make a strict cluster of several such fleets, and mover.go keeps its slots moving. settings.go has
+// the configuration, and front.go the clients of a strict fleet's front ports.
 package main
 
 import (
@@ -48,7 +49,7 @@ type options struct {
 	downAfter time.Duration
 	think     time.Duration
 	loops     int
-	lazySync  bool
+	always    bool
 	demo      bool
 }
 
@@ -63,10 +64,10 @@ func main() {
 	flag.StringVar(&o.faults, "faults", "", "only these faults, with commas between them")
 	flag.Float64Var(&o.minutes, "minutes", 5, "for how long faults begin; 0 is each fault once")
 	flag.Uint64Var(&o.seed, "seed", 1, "chooses the faults, their victims and the requests")
-	flag.DurationVar(&o.downAfter, "down-after", time.Second, "silence after which the sentinels find a server down")
+	flag.DurationVar(&o.downAfter, "down-after", 0, "the sentinels' down-after-milliseconds; 0 is the role's")
 	flag.DurationVar(&o.think, "think", 10*time.Millisecond, "a client's longest pause between two requests")
 	flag.IntVar(&o.loops, "io-threads", 1, "event loops of each server")
-	flag.BoolVar(&o.lazySync, "everysec", false, "appendfsync everysec in place of always, and so no kill-all")
+	flag.BoolVar(&o.always, "always", false, "appendfsync always under every fault, in place of everysec")
 	flag.BoolVar(&o.demo, "demo", false, "isolate the primary in each mode; async must lose writes, and strict none")
 	flag.Parse()
 	logging.Disable()              // go-redis would log every lost connection.
@@ -105,11 +106,6 @@ func (o *options) complete() error {
 
 func (o *options) isStrict() bool { return o.mode == strict || o.mode == strictCluster }
 
-// serverConfig returns the directives that the servers have in every mode.
-func (o *options) serverConfig() string {
-	return fmt.Sprintf("save \"\"\nappendonly yes\nio-threads %d\n", o.loops)
-}
-
 func chaos(ctx context.Context, o options) error {
 	if err := o.complete(); err != nil {
 		return err
@@ -130,7 +126,6 @@ func chaos(ctx context.Context, o options) error {
 func demo(ctx context.Context, o options) error {
 	o.faults = isolatePrimary
 	o.minutes = 0
-	o.lazySync = true
 	var results []*result
 	for _, o.mode = range []string{async, strict} {
 		r, err := runTrial(ctx, o)

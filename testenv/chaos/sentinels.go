@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"valkey/testenv"
@@ -74,13 +73,13 @@ func (f *sentinelFleet) createShards(count int) (err error) {
 		h := add(fmt.Sprintf("sentinel-%d", i+1), sentinelProgram, config)
 		f.sentinels, sentinels = append(f.sentinels, h), append(sentinels, node(h, sentinelPort))
 	}
-	options := ha.Options{Strict: f.isStrict(), Sharded: f.mode == strictCluster, DownAfter: f.downAfter}
+	options := ha.Options{Strict: f.isStrict(), Sharded: f.mode == strictCluster}
 	for i := range count {
 		s := &shard{view: ha.Fleet{Shard: ha.ShardName(i), Options: options, Sentinels: sentinels}}
 		for j := range groupSize {
 			h := add(fmt.Sprintf("server-%d", i*groupSize+j+1), serverProgram, config)
 			s.servers, s.view.Servers = append(s.servers, h), append(s.view.Servers, node(h, serverPort))
-			errs = append(errs, f.configureServer(s, h))
+			errs = append(errs, f.configureServer(h, options.ServerConfig(s.view.Servers[j], s.view.Servers[0])))
 		}
 		f.shards = append(f.shards, s)
 	}
@@ -112,35 +111,6 @@ func node(h *lab.Host, port uint16) *ha.Node {
 	addr := address(h, port)
 	dial := func(limit time.Duration) (*testenv.Client, error) { return h.Connect(addr, limit) }
 	return &ha.Node{Name: h.Name, Addr: addr, Dial: dial}
-}
-
-func (f *sentinelFleet) configureServer(s *shard, h *lab.Host) error {
-	text := f.serverConfig()
-	if !f.lazySync {
-		text += "appendfsync always\n"
-	}
-	if f.mode == async {
-		// As in the shipped files. A primary that is replaced while it restarts would take writes that are then lost.
-		text += "shutdown-on-sigterm failover\n"
-	}
-	server := s.view.Servers[slices.Index(s.servers, h)]
-	return configure(h, serverPort, s.view.Options.ServerConfig(server, s.view.Servers[0])+text)
-}
-
-func (f *sentinelFleet) configureSentinel(h *lab.Host) error {
-	primaryOf := func(s *shard) *ha.Node { return node(cmp.Or(s.primary, s.servers[0]), serverPort) }
-	var text strings.Builder
-	text.WriteString(f.view.Options.SentinelConfig(primaryOf(f.shards[0])))
-	for _, s := range f.shards[1:] {
-		text.WriteString(s.view.Options.Watch(s.view.Name(), primaryOf(s)))
-	}
-	return configure(h, sentinelPort, text.String())
-}
-
-func configure(h *lab.Host, port int, text string) error {
-	text = fmt.Sprintf("port %d\nprotected-mode no\ndir %s\nlogfile %s\n%s", port, filepath.Join(lab.Home, dataFolder),
-		filepath.Join(lab.Home, "log"), text)
-	return errors.Join(os.WriteFile(filepath.Join(h.Dir, configFile), []byte(text), 0o644), eraseData(h))
 }
 
 func eraseData(h *lab.Host) error {

@@ -31,10 +31,8 @@ func (f *shardedFleet) faults() []fault {
 		fault{"isolate-shard", f.isolateShard},
 		fault{"step-clocks", f.stepClocks},
 		fault{"full-disk", f.fillDisk},
+		f.syncingAlways("kill-shard", f.killShard), // Under everysec, the files may lack acknowledged writes.
 	)
-	if !f.lazySync { // With appendfsync everysec, the files may lack acknowledged writes.
-		faults = append(faults, fault{"kill-shard", f.killShard})
-	}
 	for i, plain := range faults {
 		faults[i].inject = func(ctx context.Context) error {
 			if err := f.awaitMove(ctx); err != nil {

@@ -15,6 +15,7 @@ import (
 	"valkey/testenv"
 	"valkey/testenv/history"
 	"valkey/testenv/lab"
+	"valkey/testenv/shipped"
 )
 
 const (
@@ -59,6 +60,12 @@ type trial struct {
 	rng   *rand.Rand
 	began time.Time
 	log   io.Writer
+
+	shipped shipped.Files
+	// refused has the shipped lines that the programs of -valkey or -from do not accept.
+	refused []string
+	// recoveryTime is 0 if the sentinels have none.
+	recoveryTime time.Duration
 }
 
 // runTrial returns an error only if there is nothing to judge. A stall or a crash is part of the result.
@@ -89,6 +96,9 @@ func runTrial(ctx context.Context, o options) (r *result, err error) {
 			fmt.Fprintln(os.Stderr, "chaos: not everything was removed:", err)
 		}
 	}()
+	if err := t.readShipped(ctx); err != nil {
+		return nil, err
+	}
 	if err := t.fleet.create(); err != nil {
 		return nil, err
 	}
