@@ -87,14 +87,13 @@ func (a *application) use(what string, database int, job func(context.Context, r
 
 // deploy creates the first data, while the site has one shard.
 func (a *application) deploy() {
-	s := a.site
-	primary := s.primary(firstShard)
-	s.awaitReply(primary, "app", "FUNCTION", "LOAD", "REPLACE", library)
-	s.awaitReply(primary, "OK", "FT.CREATE", "products", "PREFIX", 1, "product:", "SCHEMA", "value", "NUMERIC")
+	send := func(want string, words ...any) { a.site.awaitReply(a.site.primary(firstShard), want, words...) }
+	send("app", "FUNCTION", "LOAD", "REPLACE", library)
+	send("OK", "FT.CREATE", "products", "PREFIX", 1, "product:", "SCHEMA", "value", "NUMERIC")
 	a.work()
 	for _, name := range []string{"events:1", "events:2", "events:3", "events:4"} {
-		s.awaitReply(primary, "OK", "XGROUP", "CREATE", name, "workers", 0)
-		s.awaitReply(primary, name, "XREADGROUP", "GROUP", "workers", "one", "STREAMS", name, ">")
+		send("OK", "XGROUP", "CREATE", name, "workers", 0)
+		send(name, "XREADGROUP", "GROUP", "workers", "one", "STREAMS", name, ">")
 	}
 }
 

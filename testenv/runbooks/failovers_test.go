@@ -7,12 +7,15 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"valkey/testenv"
+	"valkey/testenv/shipped"
 )
 
-// promote makes a replica the primary of its shard.
+// promote makes a replica the primary of its shard, unless a busy machine has already caused that failover.
 func promote(s *site, replica *service) {
 	m := replica.machine
-	s.sentinels()[0].tell("SENTINEL FAILOVER " + m.shard + " COORDINATED TO " + replica.addr())
+	if s.primary(m.shard) != replica {
+		s.sentinels()[0].tell("SENTINEL FAILOVER " + m.shard + " COORDINATED TO " + replica.addr())
+	}
 	awaitPrimary(s, replica)
 }
 
@@ -52,7 +55,7 @@ func forceFailover(s *site) {
 	stale, emptied := replicas[0], replicas[1]
 	s.stop(stale)
 	s.app.work()
-	s.crash(primary, emptied)
+	s.kill(primary, emptied)
 	emptied.machine.run("rm -r " + dataFolder + "/*")
 	s.start(stale, emptied)
 	sentinel := s.sentinels()[0]
@@ -155,6 +158,11 @@ func loseSentinels(s *site) {
 func useFrontPort(s *site) {
 	command := fill(strings.TrimSpace(s.page.block(" front ")),
 		"secret", s.sentinelPassword, "valkey-sentinel", "exec valkey-sentinel")
+	if s.topology == strictFleet {
+		files, err := shipped.Current()
+		noError(s.t, err)
+		command += " " + strings.Join(files.FrontOptions, " ")
+	}
 	noError(s.t, s.desk.newProcess("front", "bash", "-c", command+" $(cat /run/site/tls-options)").Start())
 	client := redis.NewClient(&redis.Options{Addr: "127.0.0.1:6400", Dialer: s.dial, Password: s.password})
 	defer client.Close()
@@ -167,7 +175,10 @@ func useFrontPort(s *site) {
 		if err == nil || !strings.Contains(err.Error(), "MOVED") {
 			s.t.Errorf("the keys of another shard: %v, %v", differences, err)
 		}
-	} else if err != nil || len(differences) > 0 {
-		s.t.Errorf("through the front port: %v, %v", differences, err)
+		return
+	}
+	noError(s.t, err)
+	if len(differences) > 0 {
+		testenv.Lost(s.t, "through the front port, %v", differences)
 	}
 }

@@ -59,6 +59,7 @@ func newNetwork(t *testing.T, tlsOptions string) *network {
 	t.Cleanup(func() { noError(t, n.bridge.Close()) })
 
 	noError(t, os.CopyFS(n.shared, os.DirFS("testdata")))
+	noError(t, os.CopyFS(filepath.Join(n.shared, "exactly-once"), os.DirFS(repository+"/configs/exactly-once")))
 	tlsOptions = fill(tlsOptions, "ca.crt", "/run/site/ca.crt", "client.", "/run/site/client.")
 	noError(t, os.WriteFile(filepath.Join(n.shared, "tls-options"), []byte(tlsOptions), 0o600))
 	noError(t, os.WriteFile(filepath.Join(n.shared, "session"), nil, 0o600))

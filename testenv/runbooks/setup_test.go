@@ -11,7 +11,6 @@ import (
 const oldSubnet, newSubnet = "10.0.0.", "10.0.1."
 
 var (
-	// includeLines would bring in a recovery time, which a busy machine cannot keep.
 	includeLines = regexp.MustCompile(`(?m)^include .*\n`)
 	loginLines   = regexp.MustCompile(`(?m)^(requirepass|primaryauth|primaryuser|user|sentinel auth-\w+) .*\n`)
 	replicaUser  = regexp.MustCompile(`(?m)^user replica .*`)
@@ -35,6 +34,11 @@ func newSite(t *testing.T, g guide, r recipe, kind topology) *site {
 	s.app.deploy()
 	if s.sharded() {
 		s.installSecondShard(oldSubnet)
+	}
+	// The pages take the first machine for the primary, which a stall of under a second may have changed.
+	if first := s.servers()[0]; s.primary(firstShard) != first {
+		s.awaitHealth()
+		promote(s, first)
 	}
 	s.awaitCopies()
 	return s
@@ -83,8 +87,7 @@ func (s *site) installServer(ip, shard, primaryIP string) *machine {
 	switch s.topology {
 	case asyncFleet:
 		file += loginLines.ReplaceAllString(s.setup.block("min-replicas-to-write"), "")
-	case strictFleet:
-		file += readFile(s.t, repository+"/configs/exactly-once/valkey.conf")
+	case strictFleet: // The page's file is complete.
 	case strictCluster:
 		file = replicaUser.ReplaceAllString(file, "$0 "+s.setup.span("syncslots"))
 		file += s.setup.block("cluster-enabled yes\n") + s.setup.span("tls-cluster ") + "\n"
@@ -100,7 +103,12 @@ func (s *site) installSentinel(m *machine, primaryIP string) {
 }
 
 func (s *site) writeConfig(v *service, file string) {
-	file = fill(includeLines.ReplaceAllString(file, ""), "127.0.0.1 10.0.0.1", "127.0.0.1 "+v.machine.IP.String())
+	if s.topology == asyncFleet {
+		s.setup.says("Leave out both `include` lines")
+		file = includeLines.ReplaceAllString(file, "")
+	}
+	// A machine's /usr is read-only, so the packages' files are in the shared folder.
+	file = fill(file, "/usr/share/valkey/", "/run/site/", "127.0.0.1 10.0.0.1", "127.0.0.1 "+v.machine.IP.String())
 	if s.password == "" {
 		file = loginLines.ReplaceAllString(file, "") + "protected-mode no\n"
 	}

@@ -211,23 +211,13 @@ func (s *site) awaitCopies() {
 	}
 }
 
-// crash kills servers, and spares the test the wait for down-after-milliseconds.
-func (s *site) crash(servers ...*service) {
-	for _, sentinel := range s.sentinels() {
-		for _, shard := range s.shards() {
-			s.awaitReply(sentinel, "OK", "SENTINEL", "SET", shard, "crash-after-milliseconds", 500)
-		}
-	}
-	s.kill(servers...)
-}
-
 // prove has the application read and write, before and after the death of every primary.
 func (s *site) prove() {
 	s.awaitHealth()
 	s.app.check("after the recipe")
 	s.app.work()
 	s.awaitCopies()
-	s.crash(s.primaries()...)
+	s.kill(s.primaries()...)
 	s.primaries()
 	s.app.check("after a failover")
 	s.app.work()
