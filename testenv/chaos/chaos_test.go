@@ -16,6 +16,7 @@ import (
 	"valkey/internal/slot"
 	"valkey/testenv"
 	"valkey/testenv/history"
+	"valkey/testenv/traffic"
 )
 
 func TestBothClientsRepliesFlattenAlike(t *testing.T) {
@@ -44,6 +45,9 @@ func TestEveryFindingFailsTheRun(t *testing.T) {
 		{verdict: history.Verdict{Illegal: []string{"k"}}},
 		{verdict: history.Verdict{Undecided: []string{"k"}}},
 		{slots: &slotAudit{findings: []string{"two owners"}}},
+		{fronts: []frontOutcome{{Outcome: traffic.Outcome{Lost: 1}}}},
+		{fronts: []frontOutcome{{Outcome: traffic.Outcome{Doubled: 1}}}},
+		{fronts: []frontOutcome{{Outcome: traffic.Outcome{Errors: []string{"EOF"}}, onlyPause: true}}},
 		{trouble: errors.New("stall")},
 	} {
 		if r.failure() == nil {
@@ -107,8 +111,8 @@ func TestEveryFaultIsDocumented(t *testing.T) {
 	}
 }
 
-func TestFaultsThatKeepRepliesExist(t *testing.T) {
-	if _, err := choose(allFaults(), strings.Join(keepReplies, ",")); err != nil {
+func TestListedFaultsExist(t *testing.T) {
+	if _, err := choose(allFaults(), strings.Join(slices.Concat(keepReplies, onlyPauses), ",")); err != nil {
 		t.Error(err)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"valkey/testenv/history"
+	"valkey/testenv/traffic"
 )
 
 const (
@@ -40,6 +41,8 @@ type result struct {
 	verdict  history.Verdict
 	// slots is nil unless a strict cluster's slots were checked.
 	slots *slotAudit
+	// fronts is empty unless the fleet has front ports.
+	fronts []frontOutcome
 }
 
 // judge checks the records of a workload, and leaves the evidence in the run's folder.
@@ -139,6 +142,12 @@ func (r *result) anomalies() []byte {
 	for _, finding := range r.slots.found() {
 		fmt.Fprintln(&b, finding)
 	}
+	for _, o := range r.fronts {
+		if !o.Flawless() {
+			fmt.Fprintf(&b, "behind a front port in fault %s (violation: %t): %s has %d lost, %d doubled, errors %q\n",
+				o.fault, o.isViolation(), o.Client, o.Lost, o.Doubled, slices.Compact(slices.Clone(o.Errors)))
+		}
+	}
 	return b.Bytes()
 }
 
@@ -147,7 +156,7 @@ func (r *result) word() string {
 	f := r.findings
 	switch {
 	case len(f.Lost)+len(f.Twice)+len(f.Stale)+len(f.Undone)+len(f.Phantoms)+len(r.verdict.Illegal) > 0,
-		len(r.slots.found()) > 0:
+		len(r.slots.found()) > 0, slices.ContainsFunc(r.fronts, frontOutcome.isViolation):
 		return "VIOLATION"
 	case r.trouble != nil:
 		return "INCOMPLETE"
@@ -183,6 +192,7 @@ func (r *result) rows() [][2]string {
 		{"refused writes that took effect", audit(len(r.findings.Phantoms))},
 		{"writes executed twice, no reply lost", audit(len(r.findings.Twice))},
 		{"writes executed twice under other faults", audit(len(r.findings.Repeated))},
+		{"calls through a front port", r.frontSummary()},
 		{"stale reads", audit(len(r.findings.Stale))},
 		{"undone reads", audit(len(r.findings.Undone))},
 		{"histories linearizable", fmt.Sprint(r.verdict.Linearizable)},
@@ -196,6 +206,22 @@ func (r *result) rows() [][2]string {
 			[2]string{"misplaced slots and keys", fmt.Sprint(len(r.slots.findings))})
 	}
 	return append(rows, [2]string{"verdict", r.word()})
+}
+
+func (r *result) frontSummary() string {
+	if len(r.fronts) == 0 {
+		return "none"
+	}
+	var sum traffic.Outcome
+	forbidden := 0
+	for _, o := range r.fronts {
+		sum = traffic.Sum(sum, o.Outcome)
+		if o.onlyPause {
+			forbidden += len(o.Errors)
+		}
+	}
+	return fmt.Sprintf("%d: %d lost, %d doubled, %d errors (%d against the promise)",
+		sum.Calls, sum.Lost, sum.Doubled, len(sum.Errors), forbidden)
 }
 
 // table formats the summary table, with a column for each result.

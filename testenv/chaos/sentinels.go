@@ -86,10 +86,14 @@ func (f *sentinelFleet) createShards(count int) (err error) {
 	f.shard = f.shards[0]
 	errs = append(errs, lab.Each(f.sentinels, f.configureSentinel))
 	f.near, f.far = add("clients-near", serverProgram, idleServer...), add("clients-far", serverProgram, idleServer...)
+	if f.mode == strict {
+		f.near.Program, f.far.Program = f.frontProgram(), f.frontProgram()
+	}
 	return errors.Join(errs...)
 }
 
-// idleServer is what a host for clients runs. A container needs a process, and every image has a server.
+// idleServer is what a host for clients runs if it has no front port. A container needs a process, and every image has
+// a server.
 var idleServer = []string{"--port", "0", "--unixsocket", "/idle.sock", "--save", "", "--hz", "1"}
 
 // programFolder makes a folder absolute, and checks that it has both programs.

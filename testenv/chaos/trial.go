@@ -169,15 +169,7 @@ func (t *trial) disturb(ctx context.Context, faults []fault, r *result) error {
 			t.interruptOrphans()
 			r.faults++
 			t.say("fault %d: %s (%d operations acknowledged so far)", r.faults, faults[i].name, t.load.acknowledged.Load())
-			from := time.Since(t.began)
-			err := cmp.Or(faults[i].inject(ctx), t.fleet.crashed())
-			if err == nil {
-				err = t.recover(ctx)
-			}
-			if !slices.Contains(keepReplies, faults[i].name) {
-				r.lossy = append(r.lossy, history.Period{From: from, Until: time.Since(t.began)})
-			}
-			if err != nil {
+			if err := t.suffer(ctx, faults[i], r); err != nil {
 				t.say("  %v", err)
 				return fmt.Errorf("fault %d, %s: %w", r.faults, faults[i].name, err)
 			}
@@ -189,6 +181,25 @@ func (t *trial) disturb(ctx context.Context, faults []fault, r *result) error {
 			return nil
 		}
 	}
+}
+
+// suffer injects one fault, and repairs it.
+func (t *trial) suffer(ctx context.Context, f fault, r *result) error {
+	injectAndRepair := func() error {
+		from := time.Since(t.began)
+		err := cmp.Or(f.inject(ctx), t.fleet.crashed())
+		if err == nil {
+			err = t.recover(ctx)
+		}
+		if !slices.Contains(keepReplies, f.name) {
+			r.lossy = append(r.lossy, history.Period{From: from, Until: time.Since(t.began)})
+		}
+		return err
+	}
+	if t.mode == strict {
+		return t.fleet.(*sentinelFleet).behindFronts(ctx, f.name, r, injectAndRepair)
+	}
+	return injectAndRepair()
 }
 
 func (t *trial) interruptOrphans() {
