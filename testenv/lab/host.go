@@ -175,12 +175,6 @@ func (h *Host) Stop() error {
 // PID returns the program's process id as seen from this machine. The host must be running.
 func (h *Host) PID() int { return h.process.Pid }
 
-// Pause freezes the program. The kernel keeps accepting connections and data for it.
-func (h *Host) Pause() error { return h.failed("pause", h.lab.docker.PauseContainer(h.container)) }
-
-// Resume ends a pause.
-func (h *Host) Resume() error { return h.failed("resume", h.lab.docker.UnpauseContainer(h.container)) }
-
 func (h *Host) failed(action string, err error) error {
 	if err == nil {
 		return nil
