@@ -15,7 +15,7 @@ const leaver = "leaver"
 var editedSettings = [][2]string{{"tcp-backlog", "400"}, {"maxmemory-samples", "7"}, {"unixsocket", "edited.sock"}}
 
 // canBeEdited reports whether each server's file alone decides its settings and users in trial c, and whether one
-// server after another can restart. The last release may not keep an edit through a failover.
+// server after another can restart. The last release may not understand the shipped files.
 func canBeEdited(c crossing) bool {
 	return c.isSteady() && c.state.needs != needsRelease && c.feature.name != "users"
 }
