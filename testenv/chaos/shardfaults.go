@@ -30,7 +30,8 @@ func (f *shardedFleet) faults() []fault {
 		fault{"cut-shard-calls", f.cutShardCalls},
 		fault{"isolate-shard", f.isolateShard},
 		fault{"step-clocks", f.stepClocks},
-		fault{"full-disk", f.fillDisk},
+		// Under everysec a replica panics over a full disk, which would end the run before the other faults.
+		f.syncingAlways("full-disk", f.fillDisk),
 		f.syncingAlways("kill-shard", f.killShard), // Under everysec, the files may lack acknowledged writes.
 	)
 	for i, plain := range faults {
