@@ -213,6 +213,9 @@ func failOver(t *trial) error {
 }
 
 func moveSlot(t *trial) error {
+	if err := t.giveTargetsRoom(); err != nil {
+		return err
+	}
 	if f, isStrict := t.topology.(*shardedFleet); isStrict {
 		t.judgeRequest(f.move(f.home, f.away), nil)
 		return nil

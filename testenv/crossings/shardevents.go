@@ -39,6 +39,17 @@ func canMoveFreely(c crossing) bool {
 
 func (t *trial) shards() *shardedFleet { return t.topology.(*shardedFleet) }
 
+// giveTargetsRoom lifts the other shards' maxmemory if the slot nearly fills its own. The slot keeps growing, so on a
+// slow machine it would outgrow an equal limit, and its move would rightly be refused.
+func (t *trial) giveTargetsRoom() error {
+	return lab.Each(t.machines, func(m *machine) (err error) {
+		if t.state.name == nearlyFull && !slices.Contains(t.copies, m) {
+			_, err = m.server.ask("CONFIG", "SET", "maxmemory", 0)
+		}
+		return err
+	})
+}
+
 // beginMovingOut makes the initial primary the source of a slowed-down slot move.
 func beginMovingOut(t *trial) error { return t.beginLongMove(t.shards().home, t.shards().away) }
 
@@ -89,6 +100,9 @@ func adopt(t *trial) error {
 
 // removeShard runs `shard remove`, which moves the home shard's slots away. The shard's servers keep running.
 func removeShard(t *trial) error {
+	if err := t.giveTargetsRoom(); err != nil {
+		return err
+	}
 	f := t.shards()
 	refusal := t.task("shard", "remove", f.home.Name(), "--yes")
 	if refusal == nil {
