@@ -87,7 +87,7 @@ func run(ctx context.Context, o options) error {
 	if o.dir, err = filepath.Abs(filepath.Join(o.dir, time.Now().UTC().Format("20060102-150405.000"))); err != nil {
 		return err
 	}
-	e, err := newExaminer(o)
+	e, err := newExaminer(ctx, o)
 	if err != nil {
 		return err
 	}
@@ -103,7 +103,7 @@ func run(ctx context.Context, o options) error {
 		conclude(os.Stdout, verdicts), ctx.Err())
 }
 
-func newExaminer(o options) (examiner, error) {
+func newExaminer(ctx context.Context, o options) (examiner, error) {
 	files, err1 := shipped.Current()
 	known, err2 := parseKnown(knownText)
 	e := examiner{judge: judge{files.RecoveryTime}, known: known, references: map[string]source{}}
@@ -122,7 +122,7 @@ func newExaminer(o options) (examiner, error) {
 				given.name, given.variable)
 			continue
 		}
-		s, err := newSubject(given.name, given.folder, files)
+		s, err := newSubject(ctx, given.name, given.folder, files)
 		if err != nil {
 			return e, err
 		}

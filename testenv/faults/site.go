@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -122,13 +121,10 @@ func (s *site) addressOf(h *lab.Host) string {
 // node returns a process as the desk sees it.
 func (s *site) node(h *lab.Host, port int) *ha.Node {
 	dial := func(limit time.Duration) (*testenv.Client, error) {
-		ctx, cancel := context.WithTimeout(context.Background(), limit)
-		defer cancel()
-		conn, err := s.desk.Dial(ctx, fmt.Sprint(h.IP, ":", port))
+		client, err := s.desk.Connect(fmt.Sprint(h.IP, ":", port), limit)
 		if err != nil {
 			return nil, err
 		}
-		client := testenv.NewClient(conn)
 		if _, err := client.Ask(limit, "AUTH", password); err != nil {
 			client.Close()
 			return nil, err

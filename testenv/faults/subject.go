@@ -1,9 +1,11 @@
 package main
 
 import (
+	"context"
 	"path/filepath"
 
 	"valkey/testenv/ha"
+	"valkey/testenv/lab"
 	"valkey/testenv/shipped"
 )
 
@@ -21,16 +23,21 @@ type subject struct {
 	frontOptions     []string
 }
 
-// newSubject gives our programs the shipped files with exactly once. Stock has its defaults, with the same AOF and
-// timeouts.
-func newSubject(name, folder string, files shipped.Files) (subject, error) {
+// newSubject gives our programs the shipped files with exactly once, and the last release the lines of those that it
+// knows. Stock has its defaults, with the same AOF and timeouts.
+func newSubject(ctx context.Context, name, folder string, files shipped.Files) (subject, error) {
 	folder, err := filepath.Abs(folder)
 	if name == stock {
 		return subject{name: name, folder: folder, server: "appendonly yes\n", sentinel: files.Timeouts(ha.Name)}, err
 	}
+	var unknown []string
+	if name == lastRelease && err == nil {
+		unknown, err = lab.RefusedLines(ctx, folder, files)
+	}
 	return subject{
-		name: name, folder: folder, server: files.Server + files.ExactlyOnce,
-		sentinel: files.Sentinel + files.Timeouts(ha.Name) + files.Recovery(ha.Name), frontOptions: files.FrontOptions,
+		name: name, folder: folder, frontOptions: files.FrontOptions,
+		server:   lab.WithoutLines(files.Server+files.ExactlyOnce, unknown),
+		sentinel: lab.WithoutLines(files.Sentinel+files.Timeouts(ha.Name)+files.Recovery(ha.Name), unknown),
 	}, err
 }
 
