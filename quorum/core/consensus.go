@@ -41,6 +41,8 @@ type consensus struct {
 
 	// leader is the current leader's identity, or 0 if unknown.
 	leader uint64
+	// leaderResigned is set if that leader's last message asked for votes. Raft still names it for a while.
+	leaderResigned bool
 	// lead is nil unless this member leads.
 	lead *leadership
 	// reads is the highest count of begun ReadIndex requests that this leader has sent in a heartbeat; see readPosition.
@@ -124,7 +126,8 @@ func (c *consensus) inContact() bool {
 	if c.lead != nil {
 		return c.state.roster.HasQuorum(c.table.IsActive) && c.disk.health(c.table.Now) != DiskStuck
 	}
-	return c.leader != 0 && c.table.IsActive(c.leader) && !c.transport.Unreachable(c.table.NameOf(c.leader))
+	leads := c.leader != 0 && !c.leaderResigned
+	return leads && c.table.IsActive(c.leader) && !c.transport.Unreachable(c.table.NameOf(c.leader))
 }
 
 // stalled reports whether entries have waited for diskStuck without any being applied.
@@ -199,7 +202,7 @@ func (c *consensus) handle(rd raft.Ready) {
 
 // follow notes a change of leader.
 func (c *consensus) follow(leader uint64) {
-	c.leader = leader
+	c.leader, c.leaderResigned = leader, false
 	c.lead = nil
 	c.reads = 0
 	if leader == raft.None {

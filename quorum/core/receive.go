@@ -56,6 +56,9 @@ func (c *consensus) receiveRaft(from string, m *pb.Message) error {
 		c.doubtedSince = 0
 	}
 	c.table.Heard(from, m.GetFrom())
+	if m.GetFrom() == c.leader {
+		c.leaderResigned = m.GetType() == pb.MsgPreVote
+	}
 	// Only a leader accepts requests. Their authors resend them when they learn of a new leader.
 	if !isRequest(m) || c.lead != nil && (m.GetType() == pb.MsgProp || c.mayRead()) {
 		c.deliver(m)
