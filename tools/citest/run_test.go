@@ -43,9 +43,9 @@ func TestLintRunsBesideTheTests(t *testing.T) {
 	c.stub("make", `case $1 in
 		lint) timeout 60 cat pipe ;;
 		test) timeout 60 tee pipe ;;
-		crossings-short) grep passed .logs/lint.result ;;
+		faults-short) grep passed .logs/lint.result ;;
 	esac`)
-	c.run(0, "mkfifo pipe; TIERS=lint,test,crossings .ci/run")
+	c.run(0, "mkfifo pipe; TIERS=lint,test,faults .ci/run")
 }
 
 func TestFlakesAreCountedAcrossRuns(t *testing.T) {
