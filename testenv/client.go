@@ -60,15 +60,12 @@ type Client struct {
 }
 
 // Dial connects to host:port, or to a Unix socket when the address begins with a slash.
-func Dial(addr string) (*Client, error) { return DialWithin(addr, Patience) }
-
-// DialWithin is like Dial, with limit as the connect timeout.
-func DialWithin(addr string, limit time.Duration) (*Client, error) {
+func Dial(addr string) (*Client, error) {
 	network := "tcp"
 	if addr != "" && addr[0] == '/' {
 		network = "unix"
 	}
-	conn, err := net.DialTimeout(network, addr, limit)
+	conn, err := net.DialTimeout(network, addr, Patience)
 	if err != nil {
 		return nil, fmt.Errorf("testenv: %w", err)
 	}

@@ -48,7 +48,7 @@ func (f *sentinelFleet) clients() ([]*client, error) {
 
 // dialPrimary connects to a server, and checks its role as Sentinel's guidelines for clients require.
 func dialPrimary(from *lab.Host, addr string) (*testenv.Client, error) {
-	conn, err := from.Connect(addr, dialMax)
+	conn, err := from.Dialer().Connect(addr, dialMax)
 	if err != nil {
 		return nil, err
 	}
@@ -111,7 +111,7 @@ func (c *rawClient) do(commands ...[]any) (any, error) {
 
 func (c *rawClient) connect() error {
 	c.asked++
-	sentinel, err := c.host.Connect(c.sentinels[c.asked%len(c.sentinels)], dialMax)
+	sentinel, err := c.host.Dialer().Connect(c.sentinels[c.asked%len(c.sentinels)], dialMax)
 	if err != nil {
 		return err
 	}
@@ -157,17 +157,12 @@ func newLibraryClient(h *lab.Host, sentinels []string, patience time.Duration) (
 	}
 	c := &libraryClient{}
 	o.DialTimeout, o.ReadTimeout = patience/2, patience
-	o.Dialer = func(ctx context.Context, _, addr string) (net.Conn, error) {
-		ctx, cancel := context.WithTimeout(ctx, patience/2)
-		defer cancel()
-		conn, err := h.Dial(ctx, addr)
-		switch {
-		case err != nil:
-			return nil, err
-		case slices.Contains(sentinels, addr):
-			return conn, nil
+	o.Dialer = func(ctx context.Context, network, addr string) (net.Conn, error) {
+		conn, err := h.Dialer().Within(o.DialTimeout)(ctx, network, addr)
+		if err != nil || slices.Contains(sentinels, addr) {
+			return conn, err
 		}
-		return &watchedConn{TCPConn: conn, client: c}, nil
+		return &watchedConn{TCPConn: conn.(*net.TCPConn), client: c}, nil
 	}
 	c.Client = redis.NewFailoverClient(o)
 	return c, nil

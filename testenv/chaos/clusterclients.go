@@ -66,7 +66,7 @@ type goRedisCluster struct{ *redis.ClusterClient }
 func openGoRedis(h *lab.Host, addrs []string) (session, error) {
 	return goRedisCluster{redis.NewClusterClient(&redis.ClusterOptions{
 		Addrs: addrs, DialTimeout: dialMax, ReadTimeout: patient,
-		Dialer: h.DialerWithin(dialMax),
+		Dialer: h.Dialer().Within(dialMax),
 	})}, nil
 }
 
@@ -82,7 +82,7 @@ func newValkeyGo(h *lab.Host, addrs []string) (valkeyGoCluster, error) {
 	c, err := valkey.NewClient(valkey.ClientOption{
 		InitAddress: slices.Clone(addrs),
 		DialCtxFn: func(ctx context.Context, addr string, _ *net.Dialer, _ *tls.Config) (net.Conn, error) {
-			return h.DialerWithin(dialMax)(ctx, "tcp", addr)
+			return h.Dialer().Within(dialMax)(ctx, "tcp", addr)
 		},
 	})
 	return valkeyGoCluster{c}, err

@@ -79,7 +79,7 @@ func (f *sentinelFleet) behindFronts(ctx context.Context, name string, r *result
 // startCounters starts the clients that repeat nothing, and so must count right under any fault.
 func startCounters(ctx context.Context, h *lab.Host) *traffic.Application {
 	a := traffic.NewApplication(ctx, frontPace)
-	dial := func(limit time.Duration) (*testenv.Client, error) { return h.Connect(frontAddr, limit) }
+	dial := func(limit time.Duration) (*testenv.Client, error) { return h.Dialer().Connect(frontAddr, limit) }
 	a.Counter("the counter on "+h.Name, frontClient(h))
 	a.BlockingCounter("the blocking counter on "+h.Name, dial, recoveryMax)
 	return a
@@ -88,6 +88,6 @@ func startCounters(ctx context.Context, h *lab.Host) *traffic.Application {
 // frontClient shows every error, and outwaits every pause, since pauses are not judged.
 func frontClient(h *lab.Host) *redis.Client {
 	return redis.NewClient(&redis.Options{
-		Addr: frontAddr, Dialer: h.DialerWithin(patient), MaxRetries: -1, ReadTimeout: recoveryMax,
+		Addr: frontAddr, Dialer: h.Dialer().Within(patient), MaxRetries: -1, ReadTimeout: recoveryMax,
 	})
 }

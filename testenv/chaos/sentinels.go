@@ -5,13 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
-	"time"
 
-	"valkey/testenv"
 	"valkey/testenv/ha"
 	"valkey/testenv/lab"
 )
@@ -109,12 +106,8 @@ func programFolder(folder string) (string, error) {
 	return filepath.Abs(folder)
 }
 
-func address(h *lab.Host, port uint16) string { return netip.AddrPortFrom(h.IP, port).String() }
-
-func node(h *lab.Host, port uint16) *ha.Node {
-	addr := address(h, port)
-	dial := func(limit time.Duration) (*testenv.Client, error) { return h.Connect(addr, limit) }
-	return &ha.Node{Name: h.Name, Addr: addr, Dial: dial}
+func node(h *lab.Host, port int) *ha.Node {
+	return &ha.Node{Name: h.Name, Addr: h.Addr(port), Dialer: h.Dialer()}
 }
 
 func eraseData(h *lab.Host) error {

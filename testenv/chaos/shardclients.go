@@ -92,7 +92,7 @@ func movedTo(err error) (addr string, moved bool) {
 
 func (c *plainClient) send(addr string, commands [][]any) (any, error) {
 	if c.conns[addr] == nil {
-		conn, err := c.host.Connect(addr, dialMax)
+		conn, err := c.host.Dialer().Connect(addr, dialMax)
 		if err != nil {
 			return nil, fmt.Errorf("%w: %w", history.ErrNotSent, err)
 		}
@@ -117,7 +117,7 @@ func (c *plainClient) close() {
 func (f *shardedFleet) unchangedClients(h *lab.Host, addrs []string) ([]*client, error) {
 	goRedis := goRedisCluster{redis.NewClusterClient(&redis.ClusterOptions{
 		Addrs:  addrs,
-		Dialer: h.DialerWithin(goRedisDialMax),
+		Dialer: h.Dialer().Within(goRedisDialMax),
 	})}
 	valkeyGo, err := newValkeyGo(h, addrs)
 	if err != nil {

@@ -82,7 +82,7 @@ func openGoRedisFailover(h *lab.Host, sentinels []string) (pipeliner, error) {
 	if err != nil {
 		return nil, err
 	}
-	o.Dialer = h.DialerWithin(goRedisDialMax)
+	o.Dialer = h.Dialer().Within(goRedisDialMax)
 	return goRedisFailover{redis.NewFailoverClient(o)}, nil
 }
 

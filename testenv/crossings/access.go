@@ -72,39 +72,20 @@ func (a *access) cliOptions() []string {
 
 // newProcess creates the data folder and configuration of a process that listens on port and has the user tester.
 func (a *access) newProcess(h *lab.Host, kind, program string, port int) (*process, error) {
-	addr := fmt.Sprintf("%v:%d", h.IP, port)
-	dial := func(limit time.Duration) (*testenv.Client, error) { return a.dial(addr, limit) }
 	file := h.Path(kind + ".conf")
 	p := &process{Service: h.NewService(kind, program, file), configFile: file}
-	p.node = &ha.Node{Name: p.Name, Addr: addr, Dial: dial}
+	p.node = &ha.Node{Name: p.Name, Addr: h.Addr(port), User: tester, Password: tester, Dialer: a.dial}
 	p.Dir = h.Path(kind + "-data")
 	p.StopMax = stopMax
 	user := fmt.Sprintf("user %[1]s on >%[1]s ~* &* +@all\n", tester)
 	return p, errors.Join(os.Mkdir(p.Dir, 0o755), p.configure(a.base[kind]+a.listenConfig(port)+user))
 }
 
-func (a *access) dial(addr string, limit time.Duration) (*testenv.Client, error) {
-	ctx, cancel := context.WithTimeout(a.ctx, limit)
-	defer cancel()
-	var conn net.Conn
-	conn, err := a.host.Dial(ctx, addr)
-	if err != nil {
+func (a *access) dial(ctx context.Context, network, addr string) (net.Conn, error) {
+	if err := a.ctx.Err(); err != nil {
 		return nil, err
 	}
-	if a.tls != nil {
-		secure := tls.Client(conn, a.tls)
-		if err := secure.HandshakeContext(ctx); err != nil {
-			conn.Close()
-			return nil, err
-		}
-		conn = secure
-	}
-	client := testenv.NewClient(conn)
-	if _, err := traffic.Exchange(client, limit, command{"AUTH", tester, tester}); err != nil {
-		client.Close()
-		return nil, err
-	}
-	return client, nil
+	return a.host.Dialer().Secured(a.tls)(ctx, network, addr)
 }
 
 // pipeline sends commands to the process over a new connection, and returns their replies.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -105,10 +104,7 @@ func (s *site) connectBySentinels(m *machine, h habit) *redis.Client {
 	return redis.NewFailoverClient(o)
 }
 
-func (s *site) dialer(m *machine) func(context.Context, string, string) (net.Conn, error) {
-	return func(ctx context.Context, _, addr string) (net.Conn, error) {
-		ctx, cancel := context.WithTimeout(ctx, advisedTimeout) // The library's own dialer has the same limit.
-		defer cancel()
-		return s.names.Dial(ctx, m.Host, addr)
-	}
+// dialer has the timeout of the library's own.
+func (s *site) dialer(m *machine) testenv.Dialer {
+	return s.names.Dialer(m.Host).Within(advisedTimeout)
 }

@@ -11,7 +11,6 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"valkey/testenv"
 	"valkey/testenv/ha"
 	"valkey/testenv/lab"
 )
@@ -118,20 +117,12 @@ func (s *site) addressOf(h *lab.Host) string {
 	return h.IP.String()
 }
 
-// node returns a process as the desk sees it.
+// node returns a process as the desk sees it, which needs no name server.
 func (s *site) node(h *lab.Host, port int) *ha.Node {
-	dial := func(limit time.Duration) (*testenv.Client, error) {
-		client, err := s.desk.Connect(fmt.Sprint(h.IP, ":", port), limit)
-		if err != nil {
-			return nil, err
-		}
-		if _, err := client.Ask(limit, "AUTH", password); err != nil {
-			client.Close()
-			return nil, err
-		}
-		return client, nil
+	return &ha.Node{
+		Name: fmt.Sprint(h.Name, ":", port), Addr: fmt.Sprint(s.addressOf(h), ":", port),
+		User: "default", Password: password, Dialer: s.desk.Dialer().Pinned(h.Addr(port)),
 	}
-	return &ha.Node{Name: fmt.Sprint(h.Name, ":", port), Addr: fmt.Sprint(s.addressOf(h), ":", port), Dial: dial}
 }
 
 // install puts a server and a sentinel on one disk. Their logs lie elsewhere, so that they survive its faults.

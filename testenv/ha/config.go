@@ -42,7 +42,7 @@ type Options struct {
 	FrontArguments []string `json:",omitempty"`
 	// CrashAfter is the sentinels' crash-after-milliseconds. Zero leaves that directive out.
 	CrashAfter time.Duration `json:",omitempty"`
-	// Place moves a new node to another network, by setting its Addr, Dial and Enter. Nil leaves all nodes on loopback.
+	// Place moves a new node to another network, by setting its Addr, Dialer and Enter. Nil leaves it on loopback.
 	Place func(*Node) `json:"-"`
 
 	// base has the files to which all other lines are added. It is empty outside tests, and for other programs than ours.

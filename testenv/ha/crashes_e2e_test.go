@@ -3,13 +3,11 @@
 package ha_test
 
 import (
-	"context"
 	"errors"
 	"flag"
 	"fmt"
 	"maps"
 	"math/rand/v2"
-	"net"
 	"slices"
 	"strings"
 	"syscall"
@@ -89,19 +87,9 @@ func (f *machineFleet) place(n *ha.Node, onlooker *lab.Host) {
 	home, caller := f.clients, f.clients
 	if !strings.HasPrefix(n.Name, "front") {
 		home, caller = f.hostOf(n), onlooker
-		_, port, _ := net.SplitHostPort(n.Addr)
-		n.Addr = net.JoinHostPort(home.IP.String(), port)
+		n.Addr = home.Addr(n.Port())
 	}
-	n.Enter = home.Run
-	n.Dial = func(limit time.Duration) (*testenv.Client, error) {
-		ctx, cancel := context.WithTimeout(context.Background(), limit)
-		defer cancel()
-		conn, err := caller.Dial(ctx, n.Addr)
-		if err != nil {
-			return nil, err
-		}
-		return testenv.NewClient(conn), nil
-	}
+	n.Enter, n.Dialer = home.Run, caller.Dialer()
 }
 
 func (f *machineFleet) hostOf(n *ha.Node) *lab.Host {

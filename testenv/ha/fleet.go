@@ -26,7 +26,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"valkey/testenv"
 )
@@ -63,9 +62,9 @@ type Node struct {
 	// User and Password are copied from Options.
 	User, Password string `json:",omitempty"`
 
-	// Dial connects to a node in another network namespace. It is nil for a node on this machine's network.
-	Dial func(limit time.Duration) (*testenv.Client, error) `json:"-"`
-	// Enter starts the node's program in its network namespace. It is nil whenever Dial is.
+	// Dialer reaches a node in another network namespace, or over TLS. Nil stands for [testenv.Direct].
+	Dialer testenv.Dialer `json:"-"`
+	// Enter starts the node's program in its network namespace, if it has one.
 	Enter func(*exec.Cmd) error `json:"-"`
 
 	// process is nil unless this program has started the node.

@@ -13,6 +13,7 @@ import (
 
 	"valkey/frontend/syncset"
 	"valkey/testenv"
+	"valkey/testenv/traffic"
 )
 
 const (
@@ -24,7 +25,7 @@ const (
 
 // Ask sends a node one command over a new connection. It returns an error reply as an error.
 func Ask(n *Node, limit time.Duration, args ...any) (any, error) {
-	c, err := n.dial(limit)
+	c, err := n.Dial(limit)
 	if err != nil {
 		return nil, err
 	}
@@ -32,16 +33,17 @@ func Ask(n *Node, limit time.Duration, args ...any) (any, error) {
 	return c.Ask(limit, args...)
 }
 
-// dial connects to a node, and logs in if the node has a User.
-func (n *Node) dial(limit time.Duration) (*testenv.Client, error) {
-	if n.Dial != nil {
-		return n.Dial(limit)
+// Dial connects to a node, and logs in if the node has a User.
+func (n *Node) Dial(limit time.Duration) (*testenv.Client, error) {
+	dialer := n.Dialer
+	if dialer == nil {
+		dialer = testenv.Direct
 	}
-	c, err := testenv.DialWithin(n.Addr, limit)
+	c, err := dialer.Connect(n.Addr, limit)
 	if err != nil || n.User == "" {
 		return c, err
 	}
-	if _, err := c.Ask(limit, "AUTH", n.User, n.Password); err != nil {
+	if _, err := traffic.Exchange(c, limit, []any{"AUTH", n.User, n.Password}); err != nil {
 		c.Close()
 		return nil, err
 	}

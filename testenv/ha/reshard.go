@@ -105,7 +105,7 @@ type redirected struct {
 
 func (r *redirected) append(key, value string) (err error) {
 	if r.conn == nil {
-		r.conn, err = r.node.dial(r.limit)
+		r.conn, err = r.node.Dial(r.limit)
 	}
 	if err == nil {
 		if _, err = r.conn.Ask(r.limit, "APPEND", key, value); err == nil {

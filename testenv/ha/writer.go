@@ -40,7 +40,7 @@ func (f *follower) append(key, value string) error {
 	if f.conn == nil {
 		primary, err := f.fleet.Primary(f.fleet.Sentinels[f.sentinel%sentinels], addressMax)
 		if err == nil {
-			f.conn, err = primary.dial(writeMax)
+			f.conn, err = primary.Dial(writeMax)
 		}
 		if err != nil {
 			f.sentinel++

@@ -45,7 +45,7 @@ func connectedPair(t *testing.T) (hosts []*Host, near, far net.Conn) {
 		return err
 	}))
 	defer listener.Close()
-	near, err = a.Dial(t.Context(), listener.Addr().String())
+	near, err = a.Dialer()(t.Context(), "tcp", listener.Addr().String())
 	must(t, err)
 	far, err = listener.Accept()
 	must(t, err)

@@ -29,7 +29,7 @@ const (
 	subnetTries = 5
 )
 
-// Lab is a Docker network with hosts. A Lab and its hosts must be used by only one goroutine, except for [Host.Dial].
+// Lab is a Docker network with hosts. It and its hosts must be used by only one goroutine, except for [Host.Dialer].
 type Lab struct {
 	docker *docker.Client
 	// name is the name of the network, and the prefix of the containers' names.

@@ -6,7 +6,10 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"strings"
 	"time"
+
+	"valkey/testenv"
 )
 
 const (
@@ -44,35 +47,26 @@ func (n NameServers) Serve(s *Service) error {
 	return os.WriteFile(file, text, 0o644)
 }
 
-// Dial is like [Host.Dial], but also takes a name, which it looks up from that host.
-func (n NameServers) Dial(ctx context.Context, from *Host, addr string) (net.Conn, error) {
-	name, port, err := net.SplitHostPort(addr)
-	if err != nil {
-		return nil, err
+// Dialer is like [Host.Dialer], but also takes names, which it looks up from that host.
+func (n NameServers) Dialer(from *Host) testenv.Dialer {
+	return func(ctx context.Context, network, addr string) (net.Conn, error) {
+		name, port, _ := strings.Cut(addr, ":")
+		ip, err := netip.ParseAddr(name)
+		for i := 0; err != nil && i < len(n); i++ {
+			ip, err = from.lookUp(ctx, n[i], name)
+		}
+		if err != nil {
+			return nil, err
+		}
+		return from.Dialer()(ctx, network, net.JoinHostPort(ip.String(), port))
 	}
-	ip, err := netip.ParseAddr(name)
-	for i := 0; err != nil && i < len(n); i++ {
-		ip, err = from.lookUp(ctx, n[i], name)
-	}
-	if err != nil {
-		return nil, err
-	}
-	conn, err := from.Dial(ctx, net.JoinHostPort(ip.String(), port))
-	if err != nil {
-		return nil, err
-	}
-	return conn, nil
 }
 
 func (h *Host) lookUp(ctx context.Context, server *Host, name string) (netip.Addr, error) {
 	ctx, cancel := context.WithTimeout(ctx, lookupMax)
 	defer cancel()
-	resolver := net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (conn net.Conn, err error) {
-		err = within(h.namespace.Load(), func() error {
-			conn, err = net.Dial("udp", netip.AddrPortFrom(server.IP, namePort).String())
-			return err
-		})
-		return conn, err
+	resolver := net.Resolver{PreferGo: true, Dial: func(ctx context.Context, _, _ string) (net.Conn, error) {
+		return h.Dialer()(ctx, "udp", server.Addr(namePort))
 	}}
 	ips, err := resolver.LookupNetIP(ctx, "ip4", name+".")
 	if err != nil {

@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 
+	"valkey/testenv"
+
 	"golang.org/x/sys/unix"
 )
 
@@ -115,15 +117,19 @@ func (h *Host) Output(cmd *exec.Cmd) (string, error) {
 	return string(out), err
 }
 
-// Dial connects from the host to a numeric address. Any goroutine may call it.
-func (h *Host) Dial(ctx context.Context, addr string) (conn *net.TCPConn, err error) {
-	to, err := netip.ParseAddrPort(addr) // a name would be dialed by other threads, outside the namespace
-	if err != nil {
-		return nil, err
+// Dialer connects from the host to numeric addresses. Any goroutine may use it.
+func (h *Host) Dialer() testenv.Dialer {
+	return func(ctx context.Context, network, addr string) (conn net.Conn, err error) {
+		if _, err := netip.ParseAddrPort(addr); err != nil { // Other threads would dial a name, outside the namespace.
+			return nil, err
+		}
+		err = within(h.namespace.Load(), func() error {
+			conn, err = testenv.Direct(ctx, network, addr)
+			return err
+		})
+		return conn, err
 	}
-	err = within(h.namespace.Load(), func() error {
-		conn, err = new(net.Dialer).DialTCP(ctx, "tcp", netip.AddrPort{}, to)
-		return err
-	})
-	return conn, err
 }
+
+// Addr returns the address of one of the host's ports.
+func (h *Host) Addr(port int) string { return fmt.Sprint(h.IP, ":", port) }

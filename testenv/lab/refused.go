@@ -71,7 +71,7 @@ func (h *Host) tryConfig(ctx context.Context, program, config string) (log strin
 	defer s.Kill()
 	if err == nil {
 		err = s.AwaitReady(ctx, func() error {
-			c, err := h.Connect("127.0.0.1:"+port, testenv.Patience)
+			c, err := h.Dialer().Connect("127.0.0.1:"+port, testenv.Patience)
 			if err != nil {
 				return err
 			}

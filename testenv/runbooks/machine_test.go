@@ -3,7 +3,6 @@ package runbooks
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -95,7 +94,7 @@ func (m *machine) newService(program, file string, port int) *service {
 	return &service{machine: m, program: program, file: file, port: port, process: m.newProcess(program, program, file)}
 }
 
-func (v *service) addr() string { return fmt.Sprint(v.machine.IP, ":", v.port) }
+func (v *service) addr() string { return v.machine.Addr(v.port) }
 
 func (v *service) installed() bool {
 	_, err := os.Stat(v.machine.Path(v.file))
@@ -113,7 +112,7 @@ func (v *service) start() error {
 	}
 	ctx := v.machine.t.Context()
 	return v.process.AwaitReady(ctx, func() error {
-		conn, err := v.machine.Dial(ctx, v.addr())
+		conn, err := v.machine.Dialer()(ctx, "tcp", v.addr())
 		if err != nil {
 			return err
 		}

@@ -131,17 +131,8 @@ func (n *network) certify(m *machine) []byte {
 // dial makes a TLS connection from the desk.
 func (n *network) dial(ctx context.Context, _, addr string) (net.Conn, error) {
 	host, port, _ := strings.Cut(addr, ":")
-	plain, err := n.desk.Dial(ctx, cmp.Or(hostNames[host], host)+":"+port)
-	if err != nil {
-		return nil, err
-	}
-	conn := tls.Client(plain, &tls.Config{
-		ServerName: host, RootCAs: n.authority.Pool, Certificates: []tls.Certificate{n.client},
-	})
-	if err := conn.HandshakeContext(ctx); err != nil {
-		return nil, errors.Join(err, plain.Close())
-	}
-	return conn, nil
+	config := &tls.Config{ServerName: host, RootCAs: n.authority.Pool, Certificates: []tls.Certificate{n.client}}
+	return n.desk.Dialer().Secured(config)(ctx, "tcp", cmp.Or(hostNames[host], host)+":"+port)
 }
 
 // serveStandIns does the work of the stand-ins for ssh and systemctl.

@@ -121,9 +121,7 @@ func (r *rig) openSecured(ctx context.Context) (front *process, err error) {
 	r.server, r.sentinel = r.newProcess(), r.newProcess()
 	replica, front := r.newProcess(), r.newProcess()
 	for _, p := range r.processes {
-		p.Dial = func(time.Duration) (*testenv.Client, error) {
-			return testenv.DialTLS(p.Addr, &tls.Config{RootCAs: ca.Pool})
-		}
+		p.Dialer = testenv.Direct.Secured(&tls.Config{RootCAs: ca.Pool, ServerName: "127.0.0.1"})
 	}
 	secured := func(p *process) []string {
 		return []string{
