@@ -117,13 +117,6 @@ func TestListedFaultsExist(t *testing.T) {
 	}
 }
 
-func TestGoRedisKnowsEverySentinel(t *testing.T) {
-	sentinels := []string{"10.0.0.1:1", "10.0.0.2:2", "10.0.0.3:3"}
-	if o, err := failoverOptions(sentinels); err != nil || !slices.Equal(o.SentinelAddrs, sentinels) {
-		t.Errorf("%+v, %v", o, err)
-	}
-}
-
 // lossyServer answers each INCRBY with the next of answers. For an empty answer it closes the connection.
 func lossyServer(t *testing.T, answers ...string) string {
 	t.Helper()
@@ -163,7 +156,7 @@ func TestARepeatedWriteIsAnotherOperation(t *testing.T) {
 		{[]string{lost, refused, refused}, []history.Outcome{history.Unknown}},
 	} {
 		library, addr := &libraryClient{}, lossyServer(t, c.answers...)
-		library.Client = redis.NewClient(&redis.Options{MaxRetries: 2, MaxRetryBackoff: -1, DisableIdentity: true,
+		library.client = redis.NewClient(&redis.Options{MaxRetries: 2, MaxRetryBackoff: -1, DisableIdentity: true,
 			Protocol: 2, Dialer: func(context.Context, string, string) (net.Conn, error) {
 				conn, err := net.Dial("tcp", addr)
 				if err != nil {
@@ -174,7 +167,7 @@ func TestARepeatedWriteIsAnotherOperation(t *testing.T) {
 		user := &client{session: library}
 		// The error is recorded as the operation's outcome.
 		_ = new(workload).operate(user, "n", history.Action{Verb: history.Add, Value: 1})
-		user.close()
+		user.Close()
 		var got []history.Outcome
 		for _, o := range user.operations {
 			got = append(got, o.Outcome)

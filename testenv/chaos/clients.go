@@ -3,7 +3,6 @@ package main
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"slices"
@@ -35,11 +34,8 @@ func (f *sentinelFleet) clients() ([]*client, error) {
 		}
 		all = append(all, unchanged...)
 		for _, patience := range []time.Duration{hasty, patient} {
-			library, err := newLibraryClient(h, f.view.SentinelAddrs(), patience)
-			if err != nil {
-				return nil, err
-			}
-			raw := &rawClient{host: h, sentinels: f.view.SentinelAddrs(), patience: patience}
+			library := newLibraryClient(h, &f.view, patience)
+			raw := newRawClient(h, f.view.SentinelAddrs(), patience)
 			all = append(all, &client{host: h, session: library}, &client{host: h, session: raw})
 		}
 	}
@@ -63,77 +59,34 @@ func dialPrimary(from *lab.Host, addr string) (*testenv.Client, error) {
 	return conn, nil
 }
 
-// exchange returns the last reply of a [traffic.Exchange].
-func exchange(c *testenv.Client, limit time.Duration, commands ...[]any) (any, error) {
-	replies, err := traffic.Exchange(c, limit, commands...)
-	if err != nil {
-		return nil, err
-	}
-	return replies[len(replies)-1], nil
-}
-
 func subscribe(n *ha.Node, channel string) (*testenv.Client, error) {
 	c, err := n.Dial(patient)
 	if err != nil {
 		return nil, err
 	}
-	if _, err := exchange(c, patient, []any{"SUBSCRIBE", channel}); err != nil {
+	if _, err := c.Ask(patient, "SUBSCRIBE", channel); err != nil {
 		c.Close()
 		return nil, err
 	}
 	return c, nil
 }
 
-// rawClient keeps its connection until a request fails, and only then asks the next sentinel for the primary.
-type rawClient struct {
-	host      *lab.Host
-	sentinels []string
-	patience  time.Duration
-	asked     int
-	conn      *testenv.Client
-}
-
-func (c *rawClient) do(commands ...[]any) (any, error) {
-	if c.conn == nil {
-		if err := c.connect(); err != nil {
-			return nil, fmt.Errorf("%w: %w", history.ErrNotSent, err)
+// newRawClient returns a client that asks the next sentinel for the primary after each failure.
+func newRawClient(from *lab.Host, sentinels []string, patience time.Duration) session {
+	return &traffic.Sticky{Limit: patience, Find: func(failures int, _ error) (*testenv.Client, error) {
+		sentinel := &ha.Node{Addr: sentinels[failures%len(sentinels)], Dialer: from.Dialer()}
+		reply, err := ha.Ask(sentinel, dialMax, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", ha.Name)
+		if err != nil {
+			return nil, err
 		}
-	}
-	if len(commands) > 1 {
-		commands = slices.Concat([][]any{{"MULTI"}}, commands, [][]any{{"EXEC"}})
-	}
-	reply, err := exchange(c.conn, c.patience, commands...)
-	if err != nil {
-		c.close()
-	}
-	return reply, err
-}
-
-func (c *rawClient) connect() error {
-	c.asked++
-	sentinel, err := c.host.Dialer().Connect(c.sentinels[c.asked%len(c.sentinels)], dialMax)
-	if err != nil {
-		return err
-	}
-	defer sentinel.Close()
-	reply, err := sentinel.Ask(dialMax, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", ha.Name)
-	if err == nil {
-		c.conn, err = dialPrimary(c.host, strings.Join(flatten(reply), ":"))
-	}
-	return err
-}
-
-func (c *rawClient) close() {
-	if c.conn != nil {
-		c.conn.Close()
-		c.conn = nil
-	}
+		return dialPrimary(from, strings.Join(flatten(reply), ":"))
+	}}
 }
 
 // libraryClient is go-redis' FailoverClient with custom timeouts. It does not check the server's role, and it resends a
 // request that got no reply. Its dialer only opens connections from a lab host and wraps them in watchedConn.
 type libraryClient struct {
-	*redis.Client
+	goRedis
 
 	// The fields below describe the current request. They need no lock, because the library does its I/O in the caller's
 	// goroutine.
@@ -144,17 +97,8 @@ type libraryClient struct {
 	open int
 }
 
-// failoverOptions are go-redis' defaults, with the fleet's name and sentinels.
-func failoverOptions(sentinels []string) (*redis.FailoverOptions, error) {
-	others := strings.Join(sentinels[1:], "&addr=")
-	return redis.ParseFailoverURL(fmt.Sprintf("redis://%s?master_name=%s&addr=%s", sentinels[0], ha.Name, others))
-}
-
-func newLibraryClient(h *lab.Host, sentinels []string, patience time.Duration) (*libraryClient, error) {
-	o, err := failoverOptions(sentinels)
-	if err != nil {
-		return nil, err
-	}
+func newLibraryClient(h *lab.Host, view *ha.Fleet, patience time.Duration) *libraryClient {
+	o, sentinels := view.FailoverOptions(), view.SentinelAddrs()
 	c := &libraryClient{}
 	o.DialTimeout, o.ReadTimeout = patience/2, patience
 	o.Dialer = func(ctx context.Context, network, addr string) (net.Conn, error) {
@@ -164,8 +108,8 @@ func newLibraryClient(h *lab.Host, sentinels []string, patience time.Duration) (
 		}
 		return &watchedConn{TCPConn: conn.(*net.TCPConn), client: c}, nil
 	}
-	c.Client = redis.NewFailoverClient(o)
-	return c, nil
+	c.client = redis.NewFailoverClient(o)
+	return c
 }
 
 // watchedConn counts how many times a request may have been executed, which the library does not report.
@@ -198,9 +142,9 @@ func refuses(answer string) bool {
 	return failed && history.IsRefusal(text) || strings.Contains(answer, "\r\n-EXECABORT ")
 }
 
-func (c *libraryClient) do(commands ...[]any) (any, error) {
+func (c *libraryClient) Do(commands ...[]any) (any, error) {
 	c.name, c.open = fmt.Appendf(nil, "\r\n%s\r\n", commands[0][0]), 0
-	reply, err := sendByGoRedis(c.Client, commands)
+	reply, err := c.goRedis.Do(commands...)
 	switch {
 	case err == nil:
 		return reply, nil
@@ -213,37 +157,3 @@ func (c *libraryClient) do(commands ...[]any) (any, error) {
 }
 
 func (c *libraryClient) repeats() int { return max(c.open-1, 0) }
-
-func sendByGoRedis(c redis.UniversalClient, commands [][]any) (any, error) {
-	ctx := context.Background()
-	if len(commands) == 1 {
-		return libraryReply(c.Do(ctx, commands[0]...))
-	}
-	tx := c.TxPipeline()
-	var queued []*redis.Cmd
-	for _, words := range commands {
-		queued = append(queued, tx.Do(ctx, words...))
-	}
-	if _, err := tx.Exec(ctx); err != nil && !errors.Is(err, redis.Nil) {
-		return nil, err
-	}
-	var replies []any
-	for _, command := range queued {
-		reply, err := libraryReply(command)
-		if err != nil {
-			return nil, fmt.Errorf("within EXEC: %w", err)
-		}
-		replies = append(replies, reply)
-	}
-	return replies, nil
-}
-
-func libraryReply(command *redis.Cmd) (any, error) {
-	reply, err := command.Result()
-	if errors.Is(err, redis.Nil) {
-		return nil, nil
-	}
-	return reply, err
-}
-
-func (c *libraryClient) close() { _ = c.Close() } // No request is in flight.

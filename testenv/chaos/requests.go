@@ -79,3 +79,11 @@ func isNull(reply any) bool {
 	_, null := reply.(testenv.Null)
 	return null || reply == nil
 }
+
+// keyIndex returns where a command of the workload has its first key.
+func keyIndex(name string) int {
+	if name == "EVAL" {
+		return 3
+	}
+	return 1
+}

@@ -10,6 +10,7 @@ import (
 	"valkey/internal/slot"
 	"valkey/testenv"
 	"valkey/testenv/ha"
+	"valkey/testenv/traffic"
 )
 
 // probesPerBatch keeps the audit's pipelines within the sockets' buffers.
@@ -80,11 +81,11 @@ func (h *holdings) read(n *ha.Node, probes []string) error {
 			return err
 		}
 	}
-	keys, err := exchange(c, patient, []any{"READONLY"}, []any{"KEYS", "*"})
+	listing, err := traffic.Exchange(c, patient, []any{"READONLY"}, []any{"KEYS", "*"})
 	if err != nil {
 		return err
 	}
-	h.keys = slices.Sorted(slices.Values(flatten(keys)))
+	h.keys = slices.Sorted(slices.Values(flatten(listing)))
 	return nil
 }
 

@@ -1,8 +1,6 @@
 package main
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -14,6 +12,7 @@ import (
 	"valkey/testenv"
 	"valkey/testenv/history"
 	"valkey/testenv/lab"
+	"valkey/testenv/traffic"
 )
 
 // redirectionsMax is how many times a plain client follows MOVED for one request.
@@ -54,15 +53,12 @@ type plainClient struct {
 	guess int
 }
 
-func (c *plainClient) do(commands ...[]any) (reply any, err error) {
+func (c *plainClient) Do(commands ...[]any) (reply any, err error) {
 	if c.owners == nil {
 		c.conns, c.owners = map[string]*testenv.Client{}, map[int]string{}
 	}
 	first := commands[0]
 	number := slot.Of(fmt.Append(nil, first[keyIndex(fmt.Sprint(first[0]))]))
-	if len(commands) > 1 {
-		commands = slices.Concat([][]any{{"MULTI"}}, commands, [][]any{{"EXEC"}})
-	}
 	for range redirectionsMax {
 		addr, known := c.owners[number]
 		if !known {
@@ -71,8 +67,8 @@ func (c *plainClient) do(commands ...[]any) (reply any, err error) {
 		if reply, err = c.send(addr, commands); err == nil {
 			return reply, nil
 		}
-		owner, moved := movedTo(err)
-		if !moved || !slices.Contains(c.addrs, owner) {
+		owner := traffic.MovedTo(err)
+		if !slices.Contains(c.addrs, owner) {
 			delete(c.owners, number)
 			c.guess++
 			break
@@ -80,14 +76,6 @@ func (c *plainClient) do(commands ...[]any) (reply any, err error) {
 		c.owners[number] = owner
 	}
 	return nil, err
-}
-
-func movedTo(err error) (addr string, moved bool) {
-	words := strings.Fields(err.Error())
-	if len(words) != 3 || words[0] != "MOVED" {
-		return "", false
-	}
-	return words[2], true
 }
 
 func (c *plainClient) send(addr string, commands [][]any) (any, error) {
@@ -98,7 +86,7 @@ func (c *plainClient) send(addr string, commands [][]any) (any, error) {
 		}
 		c.conns[addr] = conn
 	}
-	reply, err := exchange(c.conns[addr], c.patience, commands...)
+	reply, err := traffic.Transact(c.conns[addr], c.patience, commands...)
 	// More replies may still arrive, so the connection cannot be reused.
 	if err != nil && (len(commands) > 1 || !history.IsRefusal(err.Error())) {
 		c.conns[addr].Close()
@@ -107,7 +95,7 @@ func (c *plainClient) send(addr string, commands [][]any) (any, error) {
 	return reply, err
 }
 
-func (c *plainClient) close() {
+func (c *plainClient) Close() {
 	for _, conn := range c.conns {
 		conn.Close()
 	}
@@ -115,34 +103,15 @@ func (c *plainClient) close() {
 
 // unchangedClients are the libraries' cluster clients, which know only the servers' addresses.
 func (f *shardedFleet) unchangedClients(h *lab.Host, addrs []string) ([]*client, error) {
-	goRedis := goRedisCluster{redis.NewClusterClient(&redis.ClusterOptions{
-		Addrs:  addrs,
-		Dialer: h.Dialer().Within(goRedisDialMax),
-	})}
+	options := &redis.ClusterOptions{Addrs: addrs, Dialer: h.Dialer().Within(goRedisDialMax)}
 	valkeyGo, err := newValkeyGo(h, addrs)
 	if err != nil {
 		return nil, err
 	}
-	all := []*client{{host: h, unchanged: goRedis}, {host: h, unchanged: valkeyGo}}
-	python, err := startRedisPy(h, redisPyProgram, strings.Join(addrs, ","), "pipelines")
-	if errors.Is(err, errNoRedisPy) {
-		f.say("!!! SKIPPED a client: %v", err)
+	all := []*client{{host: h, unchanged: goRedis{redis.NewClusterClient(options)}}, {host: h, unchanged: valkeyGo}}
+	python, err := f.startRedisPy(h, redisPyProgram, strings.Join(addrs, ","), "pipelines")
+	if python == nil {
 		return all, nil
 	}
-	return append(all, &client{host: h, unchanged: redisPyCluster{python}}), err
+	return append(all, &client{host: h, unchanged: python}), err
 }
-
-func (c goRedisCluster) pipeline(commands [][]any) []error { return pipelineByGoRedis(c, commands) }
-
-func (c valkeyGoCluster) pipeline(commands [][]any) (errs []error) {
-	ctx, cancel := context.WithTimeout(context.Background(), patient)
-	defer cancel()
-	for _, result := range c.DoMulti(ctx, c.build(commands)...) {
-		errs = append(errs, result.Error())
-	}
-	return errs
-}
-
-// redisPyCluster is redis-py's cluster client. It has its own timeouts, so it is a distinct type that interruptOrphans,
-// which aborts hanging requests, does not match.
-type redisPyCluster struct{ *redisPy }

@@ -1,13 +1,9 @@
 package main
 
 import (
-	"context"
-	_ "embed"
 	"errors"
 	"math/rand/v2"
-	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -39,19 +35,15 @@ const (
 type pipeliner interface {
 	// pipeline sends commands without a transaction, and returns the error that the application sees for each.
 	pipeline(commands [][]any) []error
-	close()
+	Close()
 }
 
 func (f *sentinelFleet) unchangedClients(h *lab.Host) ([]*client, error) {
-	sentinels := f.view.SentinelAddrs()
-	goRedis, err := openGoRedisFailover(h, sentinels)
-	if err != nil {
-		return nil, err
-	}
-	all := []*client{{host: h, unchanged: goRedis}}
-	python, err := startRedisPy(h, redisPySentinelProgram, strings.Join(sentinels, ","), ha.Name)
-	if errors.Is(err, errNoRedisPy) {
-		f.say("!!! SKIPPED a client: %v", err)
+	o := f.view.FailoverOptions()
+	o.Dialer = h.Dialer().Within(goRedisDialMax)
+	all := []*client{{host: h, unchanged: goRedis{redis.NewFailoverClient(o)}}}
+	python, err := f.startRedisPy(h, redisPySentinelProgram, strings.Join(f.view.SentinelAddrs(), ","), ha.Name)
+	if python == nil {
 		return all, nil
 	}
 	return append(all, &client{host: h, unchanged: python}), err
@@ -73,62 +65,12 @@ func (w *workload) push(c *client, rng *rand.Rand) error {
 	return errors.Join(errs...)
 }
 
-type goRedisFailover struct{ *redis.Client }
-
-// openGoRedisFailover creates a go-redis FailoverClient. Besides the name and the sentinels it sets only the dialer,
-// which connects from host h.
-func openGoRedisFailover(h *lab.Host, sentinels []string) (pipeliner, error) {
-	o, err := failoverOptions(sentinels)
-	if err != nil {
-		return nil, err
-	}
-	o.Dialer = h.Dialer().Within(goRedisDialMax)
-	return goRedisFailover{redis.NewFailoverClient(o)}, nil
-}
-
-func (c goRedisFailover) pipeline(commands [][]any) []error { return pipelineByGoRedis(c, commands) }
-
-func pipelineByGoRedis(c redis.UniversalClient, commands [][]any) []error {
-	ctx, p := context.Background(), c.Pipeline()
-	for _, words := range commands {
-		p.Do(ctx, words...)
-	}
-	results, _ := p.Exec(ctx) // Each result carries its own error.
-	errs := make([]error, len(results))
-	for i, r := range results {
-		errs[i] = r.Err()
-	}
-	return errs
-}
-
-func (c goRedisFailover) close() { _ = c.Close() } // No request is in flight.
-
-//go:embed testdata/sentinel.py
-var redisPySentinelProgram string
-
-func (p *redisPy) pipeline(commands [][]any) []error {
-	reply, err := p.do(commands...)
-	errs := slices.Repeat([]error{err}, len(commands))
-	texts, _ := reply.([]any)
-	for i, text := range texts {
-		if text != "" {
-			errs[i] = errors.New(text.(string))
-		}
-	}
-	return errs
-}
-
 // interruptOrphans aborts the pipelines that have been waiting since an earlier fault, and returns their number.
 // redis-py has no timeout, so it waits forever if a partition delays a reply and the server's machine then disappears.
 // Call it only while the fleet is healthy: during a fault, a hanging client is a finding.
 func (w *workload) interruptOrphans() (n int) {
 	for _, c := range w.clients {
-		python, ok := c.unchanged.(*redisPy)
-		if !ok {
-			continue
-		}
-		if at := python.askedAt.Load(); at != nil && time.Since(*at) > orphanedAfter {
-			_ = python.process.Process.Signal(syscall.SIGUSR1) // If the process has ended, the next request finds out.
+		if python, ok := c.unchanged.(*redisPy); ok && python.canHang && python.Interrupt(orphanedAfter) {
 			n++
 		}
 	}

@@ -28,10 +28,10 @@ const (
 	scanCount   = 10_000
 )
 
-// session is a client's connection to the fleet. If do gets several commands, it sends them as a transaction.
+// session is a client's connection to the fleet. If Do gets several commands, it sends them as a transaction.
 type session interface {
-	do(commands ...[]any) (any, error)
-	close()
+	Do(commands ...[]any) (any, error)
+	Close()
 }
 
 // repeater is a session that may send a request more than once.
@@ -112,9 +112,9 @@ func startWorkload(clients []*client, o options, began time.Time) *workload {
 func (w *workload) close() {
 	for _, c := range w.clients {
 		if c.unchanged != nil {
-			c.unchanged.close()
+			c.unchanged.Close()
 		} else {
-			c.close()
+			c.Close()
 		}
 	}
 }
@@ -169,7 +169,7 @@ func objectName(k kind, at time.Duration) string {
 
 func (w *workload) request(c *client, commands ...[]any) (history.Span, []string, error) {
 	span := history.Span{Client: c.id, Call: time.Since(w.Began)}
-	reply, err := c.do(commands...)
+	reply, err := c.Do(commands...)
 	span.Return, span.Outcome = time.Since(w.Began), history.OutcomeOf(err)
 	if err != nil {
 		return span, nil, err
@@ -194,7 +194,7 @@ func (w *workload) operate(c *client, object string, a history.Action) error {
 func (w *workload) addToJournal(c *client) error {
 	write := w.Begin()
 	part := w.partOf(write.Number)
-	_, err := c.do([]any{"SADD", partKey(journalKey, part), write.Number})
+	_, err := c.Do([]any{"SADD", partKey(journalKey, part), write.Number})
 	w.record(c, write, err)
 	if err == nil {
 		w.newest[part].Store(write.Number)
@@ -267,7 +267,7 @@ func (w *workload) readBack() ([]int64, error) {
 		if err != nil {
 			return nil, err
 		}
-		pushed, err := c.do([]any{"LRANGE", partKey(listKey, part), 0, -1})
+		pushed, err := c.Do([]any{"LRANGE", partKey(listKey, part), 0, -1})
 		if err != nil {
 			return nil, err
 		}
@@ -279,7 +279,7 @@ func (w *workload) readBack() ([]int64, error) {
 // scan returns each member of a set once.
 func (c *client) scan(key string) (members []string, err error) {
 	for cursor := "0"; ; {
-		reply, err := c.do([]any{"SSCAN", key, cursor, "COUNT", scanCount})
+		reply, err := c.Do([]any{"SSCAN", key, cursor, "COUNT", scanCount})
 		if err != nil {
 			return nil, err
 		}

@@ -3,13 +3,12 @@
 package ha_test
 
 import (
-	"bufio"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os/exec"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -20,6 +19,7 @@ import (
 
 	"valkey/testenv"
 	"valkey/testenv/ha"
+	"valkey/testenv/traffic"
 )
 
 const (
@@ -124,59 +124,30 @@ func valkeyGo(t *testing.T, f *ha.Fleet) []library {
 	}}
 }
 
-// redisPy runs Debian's python3-redis, where it is installed: two processes, one to write and one to read.
+// redisPy returns a client on redis-py, where that is installed. Its writer must have stopped before it reads.
 func redisPy(t *testing.T, f *ha.Fleet) []library {
-	for _, python := range []string{"python3", "/usr/bin/python3"} {
-		if err := exec.Command(python, "-c", "import redis.sentinel").Run(); err != nil {
-			continue
-		}
-		write, read := redisPyProcess(t, python, f), redisPyProcess(t, python, f)
-		return []library{{
-			name: "redis-py",
-			append: func(key, value string) error {
-				_, err := write(fmt.Sprintf("write %s %s\n", key, value))
-				return err
-			},
-			length: func(key string) (int64, error) { return read(fmt.Sprintf("read %s\n", key)) },
-		}}
-	}
-	t.Run("redis-py", func(t *testing.T) { t.Skip("SKIPPED: no Python has it here (apt-get install python3-redis)") })
-	return nil
-}
-
-// redisPyProcess starts the script, and returns a function that sends it a line and reads the answer.
-func redisPyProcess(t *testing.T, python string, f *ha.Fleet) func(line string) (int64, error) {
-	t.Helper()
 	args := append([]string{"testdata/redispy.py", ha.Name, user, password}, f.SentinelAddrs()...)
-	cmd := exec.Command(python, args...)
-	in, err1 := cmd.StdinPipe()
-	out, err2 := cmd.StdoutPipe()
-	var trouble strings.Builder
-	cmd.Stderr = &trouble
-	if err := errors.Join(err1, err2, cmd.Start()); err != nil {
-		t.Fatal(err)
+	python, err := traffic.StartRedisPy((*exec.Cmd).Start, args...)
+	if errors.Is(err, traffic.ErrNoRedisPy) {
+		t.Run("redis-py", func(t *testing.T) { t.Skip("SKIPPED: ", err) })
+		return nil
 	}
-	t.Cleanup(func() {
-		_ = in.Close() // Closing its stdin ends the script.
-		if err := cmd.Wait(); err != nil {
-			t.Errorf("redis-py: %v\n%s", err, trouble.String())
-		}
-	})
-	answers := bufio.NewReader(out)
-	return func(line string) (int64, error) {
-		if _, err := in.Write([]byte(line)); err != nil {
-			return 0, err
-		}
-		answer, err := answers.ReadString('\n')
-		if err != nil {
-			return 0, err
-		}
-		word, rest, _ := strings.Cut(strings.TrimSpace(answer), " ")
-		if word != "ok" {
-			return 0, errors.New(rest)
-		}
-		return strconv.ParseInt(rest, 10, 64)
-	}
+	noError(t, err)
+	t.Cleanup(python.Close)
+	return []library{{
+		name: "redis-py",
+		append: func(key, value string) error {
+			_, err := python.Do([]any{"APPEND", key, value})
+			return err
+		},
+		length: func(key string) (int64, error) {
+			reply, err := python.Do([]any{"STRLEN", key})
+			if err != nil {
+				return 0, err
+			}
+			return reply.(json.Number).Int64()
+		},
+	}}
 }
 
 // readsFrom reports whether server n has a connection named name whose last command was STRLEN.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net"
-	"strings"
+	"slices"
 	"time"
 
 	"valkey/testenv"
@@ -90,35 +90,14 @@ func (c Cluster) StartWriter(owner *Node) (*traffic.Writer, error) {
 // Appender returns a function that sends APPEND. It starts at the node first, follows MOVED, moves to the next node
 // after any other error, and waits up to limit for each reply.
 func (c Cluster) Appender(first *Node, limit time.Duration) func(key, value string) error {
-	return (&redirected{cluster: c, node: first, limit: limit}).append
-}
-
-// redirected is a connection to the node that was last said to own the key.
-type redirected struct {
-	cluster Cluster
-	node    *Node
-	limit   time.Duration
-	// conn is nil while not connected.
-	conn  *testenv.Client
-	tried int
-}
-
-func (r *redirected) append(key, value string) (err error) {
-	if r.conn == nil {
-		r.conn, err = r.node.Dial(r.limit)
-	}
-	if err == nil {
-		if _, err = r.conn.Ask(r.limit, "APPEND", key, value); err == nil {
-			return nil
+	client := &traffic.Sticky{Limit: limit, Find: func(failures int, last error) (*testenv.Client, error) {
+		if last == nil {
+			return first.Dial(limit)
 		}
-		r.conn.Close()
-	}
-	r.tried++
-	r.conn, r.node = nil, r.cluster[r.tried%len(r.cluster)]
-	for _, n := range r.cluster {
-		if strings.HasPrefix(err.Error(), "MOVED") && strings.HasSuffix(err.Error(), " "+n.Addr) {
-			r.node = n
+		if owner := slices.Index(c.Addrs(), traffic.MovedTo(last)); owner >= 0 {
+			return c[owner].Dial(limit)
 		}
-	}
-	return err
+		return c[failures%len(c)].Dial(limit)
+	}}
+	return client.Append
 }

@@ -21,38 +21,20 @@ func (f *Fleet) StartWriter(primary *Node) (*traffic.Writer, error) {
 	if _, err := Ask(primary, askMax, "DEL", WriteKey); err != nil {
 		return nil, err
 	}
-	follow := follower{fleet: f}
+	client := &traffic.Sticky{Find: f.dialPrimary, Limit: writeMax}
 	if f.test != nil {
-		return traffic.StartWriter(WriteKey, traffic.TestPace, follow.append), nil
+		return traffic.StartWriter(WriteKey, traffic.TestPace, client.Append), nil
 	}
-	return traffic.StartWriter(WriteKey, traffic.FlatOut, follow.append), nil
+	return traffic.StartWriter(WriteKey, traffic.FlatOut, client.Append), nil
 }
 
-// follower is a connection to the primary, which it finds by asking the sentinels in turn.
-type follower struct {
-	fleet *Fleet
-	// conn is nil while the primary is unknown.
-	conn     *testenv.Client
-	sentinel int
-}
-
-func (f *follower) append(key, value string) error {
-	if f.conn == nil {
-		primary, err := f.fleet.Primary(f.fleet.Sentinels[f.sentinel%sentinels], addressMax)
-		if err == nil {
-			f.conn, err = primary.Dial(writeMax)
-		}
-		if err != nil {
-			f.sentinel++
-			return err
-		}
-	}
-	_, err := f.conn.Ask(writeMax, "APPEND", key, value)
+// dialPrimary connects to the server that a sentinel names. Each failure moves on to the next sentinel.
+func (f *Fleet) dialPrimary(failures int, _ error) (*testenv.Client, error) {
+	primary, err := f.Primary(f.Sentinels[failures%sentinels], addressMax)
 	if err != nil {
-		f.conn.Close()
-		f.conn = nil
+		return nil, err
 	}
-	return err
+	return primary.Dial(writeMax)
 }
 
 // Get returns the value of a string, as [traffic.Writer.Lost] takes it.

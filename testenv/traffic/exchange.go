@@ -20,6 +20,15 @@ func ErrorCode(err error) string {
 	return code
 }
 
+// MovedTo returns the address in a MOVED reply, or "" for other errors.
+func MovedTo(err error) string {
+	if ErrorCode(err) != "MOVED" {
+		return ""
+	}
+	words := strings.Fields(err.Error())
+	return words[len(words)-1]
+}
+
 // ErrorIn returns a reply as a [ReplyError], or nil if it is no error.
 func ErrorIn(reply any) error {
 	if text, isError := reply.(testenv.Error); isError {

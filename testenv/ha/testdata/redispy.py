@@ -1,8 +1,8 @@
-# Writes and reads through redis-py, one line from standard input at a time: `write KEY VALUE` appends, `read KEY` gives
-# the length that a replica knows. Each is answered with one line, "ok ..." or "error ...".
+# Appends on the primary and reads from a replica through redis-py, in the protocol of traffic.RedisPy.
 #
 # arguments: the primary's name, user, password, and the addresses of the sentinels
 
+import json
 import sys
 
 import redis.sentinel
@@ -14,11 +14,10 @@ primary = sentinel.master_for(name, client_name="redis-py")
 replica = sentinel.slave_for(name, client_name="redis-py")
 
 for line in sys.stdin:
-    verb, key, *value = line.split()
+    [command] = json.loads(line)
+    client = primary if command[0] == "APPEND" else replica
     try:
-        if verb == "write":
-            print("ok", primary.append(key, value[0]), flush=True)
-        else:
-            print("ok", replica.strlen(key), flush=True)
+        answer = {"reply": client.execute_command(*command)}
     except redis.exceptions.RedisError as e:
-        print("error", type(e).__name__, str(e).replace("\n", " "), flush=True)
+        answer = {"error": repr(e)}
+    print(json.dumps(answer), flush=True)
