@@ -14,10 +14,8 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"os/signal"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/redis/go-redis/v9/logging"
@@ -69,19 +67,8 @@ func main() {
 	flag.IntVar(&o.loops, "io-threads", 1, "event loops of each server")
 	flag.BoolVar(&o.always, "always", false, "appendfsync always under every fault, in place of everysec")
 	flag.BoolVar(&o.demo, "demo", false, "isolate the primary in each mode; async must lose writes, and strict none")
-	flag.Parse()
-	logging.Disable()              // go-redis would log every lost connection.
-	signal.Ignore(syscall.SIGPIPE) // A closed standard output would otherwise end the run and leave its containers behind.
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
-	defer stop()
-	err := chaos(ctx, o)
-	switch {
-	case errors.Is(err, lab.ErrUnavailable):
-		fmt.Println("!!! SKIPPED chaos, so nothing was checked:", err)
-	case err != nil:
-		fmt.Fprintln(os.Stderr, "chaos:", err)
-		os.Exit(1)
-	}
+	logging.Disable() // go-redis would log every lost connection.
+	os.Exit(lab.Main("chaos", func(ctx context.Context) error { return chaos(ctx, o) }))
 }
 
 func (o *options) complete() error {
@@ -92,8 +79,6 @@ func (o *options) complete() error {
 		}
 	}
 	switch {
-	case flag.NArg() > 0:
-		return fmt.Errorf("unexpected argument %q", flag.Arg(0))
 	case !slices.Contains(modes, o.mode):
 		return fmt.Errorf("the mode is one of %s, not %q", strings.Join(modes, ", "), o.mode)
 	case o.valkey != "" && (o.isStrict() || o.demo):

@@ -20,12 +20,10 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"runtime/debug"
 	"slices"
 	"sync"
-	"syscall"
 	"time"
 
 	"valkey/testenv/lab"
@@ -78,25 +76,11 @@ func main() {
 	flag.StringVar(&o.lost, "lose", "", "with -breakages: what to kill: primary, machine-1, machine-2 or machine-3")
 	flag.DurationVar(&o.limit, "limit", 0, "end the run after this time; 0 runs the whole plan")
 	flag.BoolVar(&o.list, "list", false, "print the plan, and run nothing")
-	flag.Parse()
-	debug.SetGCPercent(400)        // Collect rarely: the heap is small, and the servers need the CPU.
-	signal.Ignore(syscall.SIGPIPE) // A closed standard output would otherwise end the run and leave its mounts behind.
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
-	defer stop()
-	err := run(ctx, o)
-	switch {
-	case errors.Is(err, lab.ErrUnavailable):
-		fmt.Println("!!! SKIPPED crossings, so nothing was checked:", err)
-	case err != nil:
-		fmt.Fprintln(os.Stderr, "crossings:", err)
-		os.Exit(1)
-	}
+	debug.SetGCPercent(400) // Collect rarely: the heap is small, and the servers need the CPU.
+	os.Exit(lab.Main("crossings", func(ctx context.Context) error { return run(ctx, o) }))
 }
 
 func run(ctx context.Context, o options) error {
-	if flag.NArg() > 0 {
-		return fmt.Errorf("unexpected argument %q", flag.Arg(0))
-	}
 	if o.parallel < 0 {
 		return errors.New("-parallel must not be negative")
 	}

@@ -12,13 +12,11 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"os/signal"
 	"path/filepath"
 	"runtime"
 	"runtime/debug"
 	"slices"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/redis/go-redis/v9/logging"
@@ -53,18 +51,9 @@ func main() {
 	flag.IntVar(&o.parallel, "parallel", sitesPerCore*runtime.NumCPU(), "our fleets that run at once, beside stock's")
 	flag.BoolVar(&o.list, "list", false, "print the cells, and run nothing")
 	flag.BoolVar(&o.resume, "resume", false, "take the results of -bin from the cache too, if it has not changed")
-	flag.Parse()
 	logging.Disable()
 	debug.SetGCPercent(400)
-	signal.Ignore(syscall.SIGPIPE) // A closed standard output would leave the mounts behind.
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
-	defer stop()
-	if err := run(ctx, o); errors.Is(err, lab.ErrUnavailable) {
-		fmt.Fprintln(os.Stdout, "!!! SKIPPED faults, so nothing was checked:", err)
-	} else if err != nil {
-		fmt.Fprintln(os.Stderr, "faults:", err)
-		os.Exit(1)
-	}
+	os.Exit(lab.Main("faults", func(ctx context.Context) error { return run(ctx, o) }))
 }
 
 func run(ctx context.Context, o options) error {
@@ -72,8 +61,6 @@ func run(ctx context.Context, o options) error {
 	switch {
 	case err != nil:
 		return err
-	case flag.NArg() > 0:
-		return fmt.Errorf("unexpected argument %q", flag.Arg(0))
 	case o.parallel < 1:
 		return errors.New("-parallel must be positive")
 	}
