@@ -138,11 +138,7 @@ func (p *process) record(question ...any) (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	words, fields := texts(replies), map[string]string{}
-	for i := 0; i+1 < len(words); i += 2 {
-		fields[words[i]] = words[i+1]
-	}
-	return fields, nil
+	return ha.Record(replies[0]), nil
 }
 
 // awaitSteadyService waits until clients have been able to write for steadyFor without a break.

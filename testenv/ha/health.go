@@ -83,8 +83,8 @@ func Info(n *Node, sections ...any) (map[string]string, error) {
 	return fields, nil
 }
 
-// record converts a reply of alternating names and values to a map.
-func record(v any) map[string]string {
+// Record converts a reply of alternating names and values to a map.
+func Record(v any) map[string]string {
 	words, _ := v.([]any)
 	fields := map[string]string{}
 	for i := 0; i+1 < len(words); i += 2 {
@@ -169,7 +169,7 @@ func (f *Fleet) content(s *Node) error {
 	if err != nil {
 		return err
 	}
-	m := record(v)
+	m := Record(v)
 	others := strconv.Itoa(f.Options.size() - 1)
 	if m["flags"] != "master" || m["num-slaves"] != others || m["num-other-sentinels"] != others {
 		return fmt.Errorf("primary %s, %s replicas, %s other sentinels",
@@ -182,7 +182,7 @@ func (f *Fleet) content(s *Node) error {
 		}
 		list, _ := v.([]any)
 		for _, one := range list {
-			r := record(one)
+			r := Record(one)
 			for _, bad := range []string{"s_down", "o_down", "disconnected"} {
 				if slices.Contains(strings.Split(r["flags"], ","), bad) {
 					return fmt.Errorf("%s is %s", r["name"], r["flags"])
@@ -260,7 +260,7 @@ func (f *Fleet) Leader() (*Node, bool) {
 		if err != nil {
 			continue
 		}
-		want := record(v)["leader-id"]
+		want := Record(v)["leader-id"]
 		for _, n := range f.Sentinels {
 			if id, err := Ask(n, askMax, "SENTINEL", "MYID"); err == nil && id == want {
 				return n, true

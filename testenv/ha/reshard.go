@@ -33,7 +33,7 @@ func awaitMigration(ctx context.Context, source *Node) error {
 	err := testenv.Poll(ctx, awaitMax, func() error {
 		v, err := Ask(source, askMax, "CLUSTER", "GETSLOTMIGRATIONS")
 		if jobs, _ := v.([]any); len(jobs) > 0 {
-			job = record(jobs[0]) // the newest
+			job = Record(jobs[0]) // the newest
 		}
 		if state := job["state"]; err == nil && state != "success" && state != "failed" && state != "cancelled" {
 			err = fmt.Errorf("the migration is in the state %q", state)

@@ -229,12 +229,7 @@ func addresses(t *testing.T, c *testenv.Client, sets int) (addrs []string) {
 func records(v any) (out []map[string]string) {
 	list, _ := v.([]any)
 	for _, one := range list {
-		words, _ := one.([]any)
-		r := map[string]string{}
-		for i := 0; i+1 < len(words); i += 2 {
-			r[fmt.Sprint(words[i])] = fmt.Sprint(words[i+1])
-		}
-		out = append(out, r)
+		out = append(out, ha.Record(one))
 	}
 	return out
 }

@@ -5,7 +5,6 @@ package installed
 import (
 	"bytes"
 	"crypto/tls"
-	"crypto/x509"
 	"os"
 	"testing"
 	"time"
@@ -49,9 +48,7 @@ func (a authority) read(file string) string {
 
 // trust returns a client's TLS configuration that trusts the authority.
 func (a authority) trust() *tls.Config {
-	roots := x509.NewCertPool()
-	roots.AppendCertsFromPEM([]byte(a.read(a.CAFile())))
-	return &tls.Config{RootCAs: roots, ServerName: "localhost"}
+	return &tls.Config{RootCAs: a.Pool, ServerName: "localhost"}
 }
 
 // awaitShown waits until new connections to all addresses are presented with cert.

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"valkey/testenv"
+	"valkey/testenv/ha"
 )
 
 // deployment is a running fleet, whether the role or the chart has installed it.
@@ -53,6 +54,7 @@ func (r release) nodes(component string) (nodes []*node) {
 	for _, p := range r.podsOf(component) {
 		port := strconv.Itoa(p.container().Ports[0].ContainerPort)
 		n := &node{t: r.t, name: p.name, container: p.id, ip: p.address, port: port, password: r.password}
+		n.domainName = r.hostOf(p)
 		n.restart = func() {
 			keepLog(r.t, p.name, "logs", p.id)
 			r.kill(p)
@@ -69,57 +71,30 @@ func (r release) nodes(component string) (nodes []*node) {
 func (d *deployment) awaitWhole() {
 	d.t.Helper()
 	const limit, pace = 5 * time.Minute, 200 * time.Millisecond // The limit allows for a large full sync.
-	obstacle := func() error { return errors.Join(d.findPrimary(), d.findLeader()) }
-	if err := testenv.PollEvery(d.t.Context(), limit, pace, obstacle); err != nil {
+	if err := testenv.PollEvery(d.t.Context(), limit, pace, d.findRoles); err != nil {
 		d.t.Fatalf("the fleet is not whole: %v", err)
 	}
 }
 
-// findPrimary fails unless all servers are in the in-sync set of one primary.
-func (d *deployment) findPrimary() error {
-	d.primary = nil
-	for _, n := range d.servers {
-		info := n.info("replication")
-		members := strings.Split(info["sync_members"], ",")
-		switch {
-		case len(members) != len(d.servers):
-			return fmt.Errorf("%s has the in-sync set %v", n.name, members)
-		case info["sync_state"] == "leading" && d.primary == nil:
-			d.primary = n
-		case info["master_link_status"] != "up":
-			return fmt.Errorf("%s follows no primary", n.name)
+// findRoles fails unless the fleet is healthy, and every sentinel could take part in a failover.
+func (d *deployment) findRoles() error {
+	view := ha.Fleet{Options: ha.Options{Strict: true}}
+	for i, n := range d.sentinels {
+		view.Servers, view.Sentinels = append(view.Servers, d.servers[i].view()), append(view.Sentinels, n.view())
+		verdict, tilt := n.ask("sentinel ckquorum mymaster"), n.info("sentinel")["sentinel_tilt"]
+		if !strings.HasPrefix(verdict, fmt.Sprintf("OK %d usable", len(d.sentinels))) || tilt != "0" {
+			return fmt.Errorf("%s has sentinel_tilt %s, and says %s", n.name, tilt, verdict)
 		}
 	}
-	if d.primary == nil {
-		return errors.New("no server leads")
+	primary, err := view.Healthy()
+	if err != nil {
+		return err
 	}
-	return nil
-}
-
-var troubleFlag = regexp.MustCompile(`s_down|o_down|disconnected|failover_in_progress`)
-
-// findLeader fails unless all sentinels reach every node, and could fail over.
-func (d *deployment) findLeader() error {
-	var leaders []*node
-	for _, n := range d.sentinels {
-		info, verdict := n.info("sentinel"), n.ask("sentinel ckquorum mymaster")
-		trouble := troubleFlag.FindString(n.ask("sentinel master mymaster") + n.ask("sentinel replicas mymaster") +
-			n.ask("sentinel sentinels mymaster"))
-		switch {
-		case !strings.HasPrefix(verdict, fmt.Sprintf("OK %d usable", len(d.sentinels))):
-			return fmt.Errorf("%s says %s", n.name, verdict)
-		case trouble != "":
-			return fmt.Errorf("%s sees a node as %s", n.name, trouble)
-		case info["sentinel_tilt"] != "0":
-			return fmt.Errorf("%s is in TILT", n.name)
-		case info["sentinel_raft_role"] == "leader":
-			leaders = append(leaders, n)
-		}
+	leader, known := view.Leader()
+	if !known {
+		return errors.New("no sentinel leads")
 	}
-	if len(leaders) != 1 {
-		return fmt.Errorf("%d sentinels lead", len(leaders))
-	}
-	d.leader = leaders[0]
+	d.primary, d.leader = d.servers[slices.Index(view.Servers, primary)], d.sentinels[slices.Index(view.Sentinels, leader)]
 	return nil
 }
 

@@ -3,6 +3,7 @@
 package installed
 
 import (
+	"cmp"
 	"net"
 	"net/netip"
 	"path/filepath"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"valkey/testenv"
+	"valkey/testenv/ha"
 	"valkey/testenv/lab"
 
 	"github.com/redis/go-redis/v9"
@@ -23,6 +25,8 @@ type node struct {
 	t                         *testing.T
 	name, container, ip, port string
 	password                  string
+	// domainName is empty if the fleet knows the node by its address.
+	domainName string
 	// restart brings the node back after a kill. It may change container and ip.
 	restart func()
 	// struck is when the node was last chosen as a fault's replica.
@@ -30,6 +34,14 @@ type node struct {
 }
 
 func (n *node) address() string { return net.JoinHostPort(n.ip, n.port) }
+
+// view returns the node, at its present address, for the checks of package ha.
+func (n *node) view() *ha.Node {
+	return &ha.Node{
+		Name: n.name, Addr: net.JoinHostPort(cmp.Or(n.domainName, n.ip), n.port),
+		User: "default", Password: n.password, Dialer: testenv.Direct.Pinned(n.address()),
+	}
+}
 
 func (n *node) options() *redis.Options {
 	return &redis.Options{Addr: n.address(), Password: n.password, ReadTimeout: testenv.Patience, MaxRetries: -1}
@@ -46,11 +58,7 @@ func (n *node) ask(command string) string {
 
 // info returns the fields of a section of INFO, or none if the node does not answer.
 func (n *node) info(section string) map[string]string {
-	fields := map[string]string{}
-	for line := range strings.Lines(n.ask("info " + section)) {
-		name, value, _ := strings.Cut(strings.TrimSpace(line), ":")
-		fields[name] = value
-	}
+	fields, _ := ha.Info(n.view(), section)
 	return fields
 }
 

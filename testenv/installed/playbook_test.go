@@ -17,6 +17,8 @@ import (
 	"strings"
 	"testing"
 
+	"valkey/testenv/ha"
+
 	"github.com/redis/go-redis/v9"
 )
 
@@ -195,10 +197,7 @@ func (s *site) sentinels() (addresses []string) {
 
 // client returns a client that finds the primary through the sentinels.
 func (s *site) client() *redis.Client {
-	o, err := redis.ParseFailoverURL("redis://?master_name=mymaster")
-	if err != nil {
-		s.t.Fatal(err)
-	}
+	o := new(ha.Fleet).FailoverOptions()
 	o.SentinelAddrs = s.sentinels()
 	o.Password = s.password
 	o.SentinelPassword = s.sentinelPassword

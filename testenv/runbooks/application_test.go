@@ -11,6 +11,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"valkey/testenv"
+	"valkey/testenv/ha"
 )
 
 // The application has strings in two databases, hashes under a search index, streams with a group, and a function.
@@ -59,9 +60,8 @@ func (a *application) snapshot() model { return maps.Clone(a.model) }
 func (a *application) connect(database int) redis.UniversalClient {
 	s := a.site
 	if !s.sharded() {
-		options, err := redis.ParseFailoverURL(fmt.Sprintf("redis:///%d?master_name=%s", database, firstShard))
-		noError(s.t, err)
-		options.SentinelAddrs = addrs(s.sentinels())
+		options := (&ha.Fleet{Shard: firstShard}).FailoverOptions()
+		options.SentinelAddrs, options.DB = addrs(s.sentinels()), database
 		options.Password, options.SentinelPassword = s.password, s.sentinelPassword
 		options.Dialer, options.DialerRetries = s.dial, 1
 		return redis.NewFailoverClient(options)
