@@ -228,7 +228,7 @@ func chosenCrashKinds(t *testing.T) (chosen []crashKind) {
 func TestCrashIsOnlyAPause(t *testing.T) {
 	kinds := chosenCrashKinds(t)
 	f := startOnMachines(t)
-	f.jury = convene(t, f.Fleet, *crashConnections)
+	f.jury = convene(t, f.Front, habits, *crashConnections)
 	defer func() { t.Log(f.jury.summary()) }()
 	defer f.jury.dismiss()
 	f.jury.awaitSteps()

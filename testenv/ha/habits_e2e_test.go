@@ -177,6 +177,8 @@ func watchInVain(w *witness, _ int) {
 	w.first.send("EXEC").expect("OK", "QUEUED", "*-1")
 }
 
+const counterScript = "return redis.call('INCR', KEYS[1])"
+
 func evaluate(w *witness, _ int) {
 	w.first.send("EVAL", counterScript, 1, w.key).expectCounts(w.next())
 }

@@ -34,7 +34,7 @@ const (
 type jury struct {
 	t         *testing.T
 	ctx       context.Context
-	fleet     *ha.Fleet
+	front     *ha.Node
 	seats     []*seat
 	running   sync.WaitGroup
 	dismissed chan struct{}
@@ -58,16 +58,16 @@ type jury struct {
 // keys takes its seat.
 type seat struct {
 	habit *habit
-	// eager marks the first client slot of each request pattern. Its client runs at eagerPace.
-	eager bool
+	// round counts the earlier seats of the same habit. The first one is eager: its client runs at eagerPace.
+	round int
 	steps atomic.Int64
 }
 
 // convene starts checking clients (witnesses) for every request pattern (habit), with about the given number of
 // connections in total.
-func convene(t *testing.T, f *ha.Fleet, connections int) *jury {
+func convene(t *testing.T, front *ha.Node, habits []*habit, connections int) *jury {
 	j := &jury{
-		t: t, ctx: context.WithoutCancel(t.Context()), fleet: f, dismissed: make(chan struct{}),
+		t: t, ctx: context.WithoutCancel(t.Context()), front: front, dismissed: make(chan struct{}),
 		fault: "no fault", counts: map[verdict]int{}, shown: map[string]int{},
 	}
 	j.calmDown()
@@ -77,7 +77,7 @@ func convene(t *testing.T, f *ha.Fleet, connections int) *jury {
 			if h.rare && round >= 2 {
 				continue
 			}
-			s := &seat{habit: h, eager: round == 0}
+			s := &seat{habit: h, round: round}
 			j.seats = append(j.seats, s)
 			name, own := fmt.Sprint(h.name, "-", round), pace
 			j.running.Go(func() { j.fill(s, name, own) })
@@ -104,15 +104,15 @@ func (j *jury) inSession() bool {
 // a new one.
 func (j *jury) fill(s *seat, name string, pace time.Duration) {
 	for generation := 1; j.inSession(); generation++ {
-		w := &witness{jury: j, habit: s.habit, key: fmt.Sprint(name, ".", generation), pace: pace}
-		w.testify(s)
+		w := &witness{jury: j, seat: s, key: fmt.Sprint(name, ".", generation), pace: pace}
+		w.testify()
 		j.retire(w)
 		w.dawdle()
 	}
 }
 
 // testify repeats the client's request pattern until the client finds a violation, or the test stops all clients.
-func (w *witness) testify(s *seat) {
+func (w *witness) testify() {
 	w.stepBegan = time.Now()
 	w.first = w.connect()
 	if w.habit.paired {
@@ -131,7 +131,7 @@ func (w *witness) testify(s *seat) {
 			break
 		}
 		w.answered = w.sent
-		s.steps.Add(1)
+		w.steps.Add(1)
 		w.rest()
 	}
 	w.first.close()
@@ -215,6 +215,13 @@ func (j *jury) record(h *habit, found *finding) {
 // awaitSteps waits until the first client of each request pattern (the eager one) has completed another step. Any other
 // client that hangs is caught by its reply timeout before the test ends.
 func (j *jury) awaitSteps() {
+	j.await(1, func(s *seat) bool { return s.round == 0 && !s.habit.dormant })
+}
+
+// awaitAll waits until every client has completed a step that began after the call.
+func (j *jury) awaitAll() { j.await(2, func(*seat) bool { return true }) }
+
+func (j *jury) await(steps int64, isAwaited func(*seat) bool) {
 	j.t.Helper()
 	before := map[*seat]int64{}
 	for _, s := range j.seats {
@@ -224,7 +231,7 @@ func (j *jury) awaitSteps() {
 	// first.
 	err := testenv.Poll(j.ctx, 2*testenv.Patience, func() error {
 		for _, s := range j.seats {
-			if s.eager && !s.habit.dormant && s.steps.Load() == before[s] {
+			if isAwaited(s) && s.steps.Load() < before[s]+steps {
 				return fmt.Errorf("a witness of the habit %s makes no progress", s.habit.name)
 			}
 		}

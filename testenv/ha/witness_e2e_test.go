@@ -41,8 +41,8 @@ type finding struct {
 // Its first finding (an anomaly) ends it: from then on its requests do nothing.
 type witness struct {
 	*jury
-	habit *habit
-	key   string
+	*seat
+	key string
 	// pace is the witness's mean pause between two steps.
 	pace time.Duration
 	// first and second are the client's connections. Only some request patterns (habits) use a second.
@@ -113,7 +113,7 @@ type line struct {
 }
 
 func (w *witness) connect() *line {
-	client, err := w.fleet.Front.Dial(testenv.Patience)
+	client, err := w.front.Dial(testenv.Patience)
 	if err != nil {
 		w.find(closedEarly, "connect: %v", err)
 	}
@@ -159,6 +159,9 @@ func (l *line) readWithin(limit time.Duration) any {
 	l.judgeFailure(err)
 	if text, failed := reply.(testenv.Error); failed {
 		l.w.find(errorReply, "%s", text)
+	}
+	if message, isPush := reply.(testenv.Push); isPush {
+		return []any(message)
 	}
 	return reply
 }
