@@ -9,7 +9,7 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// Counter increments a counter. After an error from the library it goes on with the next call.
+// Counter increments a counter. After an error from the library it continues with the next call.
 func (a *Application) Counter(name string, client redis.UniversalClient) {
 	a.count(name, client, false)
 }
