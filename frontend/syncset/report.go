@@ -69,6 +69,7 @@ type Report struct {
 
 	// Pristine is set if the process started without keys and has had none since, unlike one that was flushed. Older
 	// releases never set it.
+	// Under an in-sync set, it is also set if the data is empty and its stream has never held a write.
 	Pristine bool
 
 	// Yields says that the server's release is new enough to understand the [Yield] order.

@@ -277,3 +277,20 @@ func TestHandOverProbesOnlyForTheLease(t *testing.T) {
 	want(t, "the wait while beats come", s.NextProbeInHandOver(now), trusted(lease)-ProbePeriod)
 	want(t, "the wait without beats", s.NextProbeInHandOver(now+trusted(lease)-ProbePeriod), 0)
 }
+
+func TestPristineUnderASet(t *testing.T) {
+	x := setOfRound(5, 1)
+	for name, c := range map[string]struct {
+		data Data
+		want bool
+	}{
+		"a stream without a write":    {Data{Last: x, Offset: 90, Idle: 90, Empty: true}, true},
+		"a flush":                     {Data{Last: x, Offset: 90, Idle: 10, Empty: true}, false},
+		"keys from before the stream": {Data{Last: x, Offset: 90, Idle: 90}, false},
+		"a flush without a stream":    {Data{Empty: true}, false},
+	} {
+		if got := New(Identity{"a", "a"}, 1).Report(c.data, 0).Pristine; got != c.want {
+			t.Errorf("%s: pristine is %t", name, got)
+		}
+	}
+}

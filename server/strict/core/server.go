@@ -35,6 +35,10 @@ type Data struct {
 // written is the offset at which the last write ends.
 func (d Data) written() int64 { return max(d.Offset-d.Idle, 0) }
 
+// unwritten reports whether the data is under an in-sync set, is empty, and its stream has never held a write. Unlike
+// Pristine, that outlasts the full sync with which every replica begins.
+func (d Data) unwritten() bool { return d.Promised() && d.Empty && d.written() == 0 }
+
 // unprotected returns the offset at which the last write ends if it was made after the data left strict mode, and
 // otherwise 0.
 func (d Data) unprotected() int64 {
@@ -315,7 +319,7 @@ func (s *Server) Report(d Data, now time.Duration) syncset.Report {
 		Run: s.id.Run, Data: s.id.Data, Min: s.min, State: s.State(), Pledge: s.pledge, Last: d.Last, Offset: d.Offset,
 		Leased: s.Leased(now), HasAncestry: true, Ancestry: d.Ancestry, Stake: s.stake(d), Damaged: d.Damaged,
 		Noted: d.Noted, Unprotected: d.unprotected(), Stopped: s.stopped, Yields: true, TakesHints: true,
-		TakesChoice: true, TakesSilence: true, Pristine: d.Pristine,
+		TakesChoice: true, TakesSilence: true, Pristine: d.Pristine || d.unwritten(),
 	}
 	if s.next != nil {
 		r.Next = s.next.Number
