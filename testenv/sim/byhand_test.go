@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -50,5 +51,51 @@ func TestReplicaDetachedBesideALivePrimary(t *testing.T) {
 	f.moved(t, a.addr())
 	if f.primary() != c {
 		t.Fatalf("%s\nthe in-sync replica is not promoted", f.Story())
+	}
+}
+
+// TestWritesAfterTheFirstSetIsLost restarts the primary of a new fleet without the record of its first in-sync set.
+// While the sentinels are away, it takes writes with strict mode off. Its replicas are still in sync, but empty.
+func TestWritesAfterTheFirstSetIsLost(t *testing.T) {
+	for _, ending := range []string{"raised at once", "raised when told", "forced"} {
+		t.Run(ending, func(t *testing.T) {
+			f := begin(t, Shape{
+				Seed: *first, Sentinels: 3, Primaries: 1, Replicas: 2, Quorum: 2, DownAfter: time.Second,
+				Timeout: 10 * time.Second, MinSync: 1,
+			})
+			f.Shape.Operated = true
+			for _, s := range f.Servers {
+				s.priority, s.unused = 100, true
+			}
+			lacksSet := func(s *server) bool { return s.last.place().Last.Index(s.run()) < 0 }
+			if !f.Until(time.Minute, func() bool { return !slices.ContainsFunc(f.Servers, lacksSet) }) {
+				t.Fatalf("%s\nthere is no first set. %s", f.Story(), f.check.failed)
+			}
+			for _, n := range f.Nodes {
+				f.isolate(n.addr(), 4*time.Second)
+			}
+			a := f.primary()
+			a.kill()
+			a.start(withNone)
+			f.setMinSync(a, 0, true)
+			f.Run(2 * time.Second)
+			if ending != "raised at once" {
+				f.Run(20 * time.Second)
+				f.leader().mustWarn(t, warning.SyncUnfit.Code)
+			}
+			written, keep := a.last, ending != "forced"
+			if keep {
+				f.setMinSync(a, 1, true)
+			} else {
+				f.leader().force(ledger.Addr{})
+			}
+			for _, s := range f.Servers {
+				s.unused = false
+			}
+			f.mustServe(t)
+			if kept := f.primary().last.has(written); kept != keep {
+				t.Fatalf("%s\nthe writes are kept: %t, want %t", f.Story(), kept, keep)
+			}
+		})
 	}
 }

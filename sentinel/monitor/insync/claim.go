@@ -286,7 +286,7 @@ func (v *Situation) elect(c *ledger.Canvass, among []*Server) (*Server, warning.
 		return cmp.Or(
 			prefer(a.Report.Run == c.Incumbent, b.Report.Run == c.Incumbent),
 			prefer(a.Unrelated == nil, b.Unrelated == nil), prefer(v.mayBeNewest(a), v.mayBeNewest(b)),
-			v.compareData(c, a, b),
+			prefer(v.hasOnlyData(a), v.hasOnlyData(b)), v.compareData(c, a, b),
 			prefer(a.fit(), b.fit()), prefer(a == v.Primary, b == v.Primary), b.Addr.Compare(a.Addr))
 	})
 	switch v.gate(best, c) {

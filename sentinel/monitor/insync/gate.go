@@ -85,10 +85,31 @@ func (v *Situation) aheadOf(s *Server) *Server {
 func (v *Situation) isOvertaken(s *Server) bool {
 	forcedSince := v.Agreed.Set.Forced() && v.Agreed.Set.Number.Above(s.Report.Last.Number)
 	return s != v.Primary && !forcedSince && v.find(func(t *Server) bool {
+		if v.hasOnlyData(t) {
+			return v.isEmpty(s)
+		}
 		r := &t.Report
 		wentOn := t.Answers && r.Unprotected > 0 && r.Last.Number == s.Report.Last.Number && t.isAheadOf(s)
 		return wentOn && (s.Report.Last.Index(r.Run) >= 0 || !r.Position().Older(s.Report.Stake))
 	}) != nil
+}
+
+// hasOnlyData reports whether s has gone on with the fleet's data without the record of any in-sync set, while the sets
+// have never held a key. Such a server has no position, so it cannot report its writes as Unprotected.
+func (v *Situation) hasOnlyData(s *Server) bool {
+	unplaced := s.Answers && s.Keys > 0 && s.Report.Last.Number.IsZero() && !s.Report.Damaged
+	return unplaced && !v.isLeader(s) && v.aheadOf(s) == nil && v.find(func(t *Server) bool {
+		// That t is empty proves too little, since a deletion may have been acknowledged.
+		neverWritten := v.isEmpty(t) && t.Report.Pristine && t.isMemberSinceFirstSet()
+		return neverWritten && (s == v.Primary || s.Generation > t.Generation)
+	}) != nil
+}
+
+// isMemberSinceFirstSet reports whether the process of s has been an in-sync replica in all the sets of its history.
+func (s *Server) isMemberSinceFirstSet() bool {
+	x, before := s.Report.Last, s.Report.Ancestry
+	n := x.Index(s.Report.Run)
+	return n > 0 && x.Members[n].Since == x.Number.Claim().Next() && before.Floor.IsZero() && len(before.Ends) == 0
 }
 
 // isAheadOf reports whether s has a write that other lacks. A write made after strict mode was switched off counts too,

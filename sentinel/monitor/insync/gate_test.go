@@ -1,6 +1,7 @@
 package insync
 
 import (
+	"strings"
 	"testing"
 
 	"valkey/frontend/syncset"
@@ -140,6 +141,43 @@ func TestOvertakenReplica(t *testing.T) {
 		}
 		if v.MustClaim() {
 			t.Errorf("%s: the live primary loses its in-sync set", name)
+		}
+	}
+}
+
+// TestDataWithoutASet has the primary a restart without any set record, and hold keys. The others have never had one.
+// Only b has been a member since the first set.
+func TestDataWithoutASet(t *testing.T) {
+	elsewhere := func(v *scene) { v.Primary = v.d }
+	for name, c := range map[string]struct {
+		change func(v *scene)
+		want   bool
+	}{
+		"the sets have never held a key":      {func(*scene) {}, true},
+		"a replica with a later history":      {func(v *scene) { elsewhere(v); v.a.Generation = 1 }, true},
+		"a replica with any other data":       {elsewhere, false},
+		"the primary is empty too":            {func(v *scene) { v.a.Keys = 0 }, false},
+		"its file is damaged":                 {func(v *scene) { v.a.Report.Damaged = true }, false},
+		"all keys were deleted":               {func(v *scene) { v.b.Report.Pristine = false }, false},
+		"the first member has restarted":      {func(v *scene) { restart(v.b, false) }, false},
+		"a server has a write of strict mode": {func(v *scene) { v.d.Report.Stake = v.d.Report.Position() }, false},
+		"there was an earlier claim": {func(v *scene) {
+			v.b.Report.Ancestry.Ends = []syncset.Position{{Set: syncset.Number{Round: 4, Group: ourGroup, Count: 1}}}
+		}, false},
+	} {
+		v := newScene()
+		for n := range v.Servers {
+			v.Servers[n].Report.HasAncestry, v.Servers[n].Report.Pristine = true, true
+		}
+		restart(v.a, true)
+		lose(0, v.a)
+		v.a.Keys = 5
+		c.change(v)
+		if got := v.isOvertaken(v.c); got != c.want {
+			t.Errorf("%s: overtaken is %t", name, got)
+		}
+		if got := v.claim(false, nil); strings.HasPrefix(got, "a'") != c.want {
+			t.Errorf("%s: a claim ends with %q", name, got)
 		}
 	}
 }
