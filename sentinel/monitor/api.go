@@ -250,6 +250,11 @@ type (
 		// Target is the only replica that may be promoted; zero means the best one.
 		Target ledger.Addr
 	}
+	// RefreshReports has the servers of a strict fleet asked for their state at once; see [Monitor.Refreshed].
+	RefreshReports struct {
+		Req  uint64
+		Name string
+	}
 	// RehearseNow asks for a new rehearsal, a test of the connections that a failover would need, and is answered when
 	// that has ended. With IfStale it is answered at once if the last rehearsal is recent, and within a second in any
 	// case.
@@ -312,6 +317,7 @@ func (SetPrimary) event()      {}
 func (SetGlobal) event()       {}
 func (SetTimings) event()      {}
 func (StartFailover) event()   {}
+func (RefreshReports) event()  {}
 func (RehearseNow) event()     {}
 func (PauseFailover) event()   {}
 func (ResumeFailover) event()  {}

@@ -46,6 +46,8 @@ func (m *Monitor) operate(ev Event) {
 	case StartFailover:
 		m.request(ev.Req, ev.Name, func(r request) { r.startFailover(ev, false) })
 		return
+	case RefreshReports:
+		answer = Answer{Req: ev.Req, Err: m.with(ev.Name, (*watch).refreshReports)}
 	case RehearseNow:
 		m.request(ev.Req, ev.Name, func(r request) { r.rehearse(ev.IfStale) })
 		return
@@ -72,6 +74,14 @@ func (m *Monitor) with(name string, change func(*watch) error) error {
 		return ErrNoSuchPrimary
 	}
 	return change(m.watches[name])
+}
+
+func (w *watch) refreshReports() error {
+	for n := range w.owner.Servers {
+		w.owner.Observed(&w.owner.Servers[n]).RefreshReport()
+	}
+	w.fleet.Timer.Touch()
+	return nil
 }
 
 // add watches another primary.

@@ -174,6 +174,12 @@ func (m *Monitor) Readiness() *outlook.Readiness {
 	return &r
 }
 
+// Refreshed reports whether a FAILOVER FORCE that arrived at the time since has no reason to wait for more reports.
+func (m *Monitor) Refreshed(name string, since time.Duration) bool {
+	w := m.watches[name]
+	return w == nil || w.fleet.Failover() != nil || w.owner.IsKnownSince(since)
+}
+
 // Settled reports whether a newly formed group is ready for FAILOVER FORCE on the named primary. The group must list
 // this sentinel as a watcher, and all members must understand the log records that FORCE needs. In strict mode it must
 // also have gained the right to issue in-sync sets, unless only an operator can make that possible.

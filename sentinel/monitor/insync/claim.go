@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"valkey/frontend/syncset"
 	"valkey/sentinel/ledger"
@@ -192,6 +193,17 @@ func (v *Situation) answering() (able []*Server) {
 		}
 	}
 	return able
+}
+
+// IsKnownSince reports whether FORCE can decide on reports that were requested at the time since or later. One from a
+// replica that may be promoted is enough. Otherwise FORCE counts on every server that answers, and a dead one seems to
+// for up to a lease.
+func (v *Situation) IsKnownSince(since time.Duration) bool {
+	successor := func(s *Server) bool { return s.AskedAt >= since && s != v.Primary && v.Electable(s) && s.fit() }
+	outdated := func(s *Server) bool { return s.Answers && s.AskedAt < since }
+	// After this sentinel's start, only the primary's first report may show that a server is of this fleet.
+	suspected := func(s *Server) bool { return s.Unrelated != nil && v.Primary.AskedAt == 0 }
+	return v.find(successor) != nil || v.find(outdated) == nil && v.find(suspected) == nil
 }
 
 // forceDoubt returns the text for [ledger.Canvass.Doubt] when an operator uses FORCE. It tells the operator which

@@ -186,3 +186,29 @@ func TestFirstSetGoesToAReplicaThatKeepsLostData(t *testing.T) {
 		t.Errorf("the claim ends with %q", got)
 	}
 }
+
+// TestWhatForceWaitsFor has FORCE arrive at the time 1, after every server's last report.
+func TestWhatForceWaitsFor(t *testing.T) {
+	lowered := func(v *scene) { v.c.AskedAt, v.c.Report.Min = 1, 0 }
+	othersGone := func(v *scene) { v.a.Answers, v.b.Answers, v.d.Answers = false, false, false }
+	for name, c := range map[string]struct {
+		change func(v *scene)
+		want   bool
+	}{
+		"an in-sync replica has reported":    {func(v *scene) { v.c.AskedAt = 1 }, true},
+		"only the primary has":               {func(v *scene) { v.a.AskedAt = 1 }, false},
+		"dead servers still seem to answer":  {lowered, false},
+		"the survivor's report is older":     {othersGone, false},
+		"the survivor is known to be alone":  {func(v *scene) { lowered(v); othersGone(v) }, true},
+		"the fleet does not use strict mode": {func(v *scene) { v.Situation = Situation{} }, true},
+		"only the primary could vouch for a server": {
+			func(v *scene) { lowered(v); othersGone(v); v.b.Unrelated = &v.b.Report }, false,
+		},
+	} {
+		v := newScene()
+		c.change(v)
+		if got := v.IsKnownSince(1); got != c.want {
+			t.Errorf("%s: known is %t", name, got)
+		}
+	}
+}

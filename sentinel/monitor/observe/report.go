@@ -65,6 +65,9 @@ func (s *Server) Detach(last syncset.Number, then func()) {
 	s.request(func(Reply) { then() }, syncset.Order{Verb: syncset.Detach, Last: last}.Command())
 }
 
+// RefreshReport makes the next order due at once, and an INFO before it, since both show min-sync-replicas.
+func (s *Server) RefreshReport() { s.sentAt, s.InfoSent = 0, 0 }
+
 // ForgetReports clears the server's strict-mode state, once its fleet has left strict mode.
 func (s *Server) ForgetReports() {
 	s.Strict = Strict{}
