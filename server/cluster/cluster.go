@@ -175,7 +175,7 @@ func (n *Node) BeginLoading() {
 
 // Begin tells the node that the startup load has ended, and joins the bus if necessary. It runs under the engine lock.
 func (n *Node) Begin() {
-	n.seen.loaded, n.seen.dirty = true, n.Engine.Keyspace.Dirty()
+	n.seen.loaded, n.seen.changes = true, n.Engine.Keyspace.OwnChanges()
 	n.reconcile()
 	if !n.joined() {
 		n.join()
@@ -267,7 +267,6 @@ func (n *Node) Tend(nowMs clock.Instant) (nextMs clock.Instant) {
 	if !n.joined() || n.Context.Err() != nil {
 		return 0
 	}
-	n.noteWrites()
 	switch {
 	case nowMs-n.tickedMs >= core.TickMs-tickSlackMs:
 		n.tickedMs = nowMs

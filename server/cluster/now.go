@@ -11,10 +11,8 @@ import (
 type observed struct {
 	// loaded is set once the startup load has ended.
 	loaded bool
-	// dirty is Keyspace.Dirty at the end of the startup load.
-	dirty int64
-	// written is set once the data has changed since the startup load.
-	written bool
+	// changes is Keyspace.OwnChanges at the end of the startup load.
+	changes int64
 
 	// offset is the replication offset at the last step.
 	offset int64
@@ -27,15 +25,14 @@ type observed struct {
 // now returns the current time and server state, which the cluster's state machine takes with every step.
 func (n *Node) now() core.Now {
 	e, seen := n.Engine, &n.seen
-	n.noteWrites()
 	seen.offset = e.History.Offset()
 	seen.followers = len(e.Repl.Replicas())
 	seen.acks = routing.AppendAcks(seen.acks[:0], &e.Parts)
 	clocks := e.Clocks()
 	now := core.Now{
-		Ms: clocks.Instant(), Clocks: clocks, Loading: !seen.loaded, Written: seen.written, Acks: seen.acks,
+		Ms: clocks.Instant(), Clocks: clocks, Loading: !seen.loaded, Acks: seen.acks,
 		Busy: e.Busy() || n.joined() && !seen.loaded, Grants: n.Mover.Jobs().Grants(),
-		Deciding: n.Mover.Jobs().Deciding(),
+		Deciding: n.Mover.Jobs().Deciding(), Written: seen.loaded && e.Keyspace.OwnChanges() != seen.changes,
 	}
 	if n.Shard != nil {
 		now.Shard = n.Shard.Standing()
@@ -50,14 +47,6 @@ func (n *Node) now() core.Now {
 	}
 	now.Offset = announcedOffset(e.History, isReplica)
 	return now
-}
-
-// noteWrites records whether the data has changed since the startup load. It must run after every batch, since a save
-// resets Keyspace.Dirty.
-func (n *Node) noteWrites() {
-	if n.seen.loaded && n.Engine.Keyspace.Dirty() != n.seen.dirty {
-		n.seen.written = true
-	}
 }
 
 // replicationChanged reports whether the offset or the number of replicas has changed enough that the cluster's state

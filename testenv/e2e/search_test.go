@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/redis/go-redis/v9"
@@ -165,6 +166,21 @@ func TestSearchInCluster(t *testing.T) {
 	c.want(second, "already exists", "FT.CREATE late SCHEMA n NUMERIC")
 	c.want(third, "OK", "FT.DROPINDEX idx")
 	c.want(second, "[late]", "FT._LIST")
+}
+
+// TestEmptyPrimaryGivesWayDespiteItsIndexes lets the other shards send their definitions to a restarted primary before
+// its replica notices the restart.
+func TestEmptyPrimaryGivesWayDespiteItsIndexes(t *testing.T) {
+	t.Parallel()
+	c := startSearchCluster(t)
+	primary, replica := c.Cluster[0], c.Cluster[3]
+	replica.Signal(syscall.SIGSTOP)
+	primary.Kill()
+	primary.Restart(t, testenv.Ours)
+	c.await(primary, "[idx]", "FT._LIST")
+	c.want(primary, "OK", "SAVE")
+	replica.Signal(syscall.SIGCONT)
+	c.await(c.Cluster[1], fmt.Sprintf("[%d]", clusterDocuments), "FT.SEARCH idx * LIMIT 0 0")
 }
 
 // await is like want, but polls, for state that the nodes converge on in the background.

@@ -81,7 +81,7 @@ type Now struct {
 
 	// Loading is set until the startup load has ended.
 	Loading bool
-	// Written is set once the data has changed since the startup load.
+	// Written is set once the data has changed since the startup load, other than by definitions from other shards.
 	Written bool
 	// Busy says that a script or a load is in the middle of changing the data. The offset is not final then, and Follow,
 	// Promote, Flush and DropKeys wait.

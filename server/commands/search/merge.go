@@ -78,6 +78,8 @@ var shardMerge = engine.Command{
 		if args[0] == m.Digest(c.Client.DB) && routing.View(c.Server).Myself.Slots.Empty() && c.DB.Len() == 0 {
 			take = m.adopt
 		}
+		// A primary that has restarted empty gets the definitions at once, and must still give way to its replica.
+		defer c.Server.Keyspace.DisownSince(c.Server.Keyspace.OwnChanges())
 		changed, err := take(c, versions)
 		return replyChanged(c, changed, err)
 	}),

@@ -48,6 +48,8 @@ type Keyspace struct {
 	dirty int64
 	// wasDirty is set once a save or a load has taken changes out of dirty.
 	wasDirty bool
+	// ownBeyondDirty is what OwnChanges adds to dirty: the changes that were saved, less the disowned ones.
+	ownBeyondDirty int64
 }
 
 // New returns the keyspace of a store.
@@ -67,8 +69,16 @@ func (k *Keyspace) AddDirty(changes int64) { k.dirty += changes }
 // SetDirty sets the count of unsaved changes (see Dirty), after a save or a load.
 func (k *Keyspace) SetDirty(changes int64) {
 	k.wasDirty = k.EverChanged()
+	k.ownBeyondDirty += k.dirty - changes
 	k.dirty = changes
 }
+
+// OwnChanges counts the changes that could be lost with this server. Unlike Dirty, a save does not lower it.
+func (k *Keyspace) OwnChanges() int64 { return k.dirty + k.ownBeyondDirty }
+
+// DisownSince takes the latest changes out of OwnChanges, given its earlier value. It is for copies of what another
+// shard has, and would send to a successor too.
+func (k *Keyspace) DisownSince(earlier int64) { k.ownBeyondDirty = earlier - k.dirty }
 
 // EverChanged reports whether any command has changed data in this process, a replayed one included.
 func (k *Keyspace) EverChanged() bool { return k.wasDirty || k.dirty != 0 }
