@@ -86,8 +86,8 @@ func (a *Application) AwaitService(since time.Time, limit time.Duration) error {
 // Settle waits up to limit for service, and returns each client's outcome since the last call. The outcomes are valid
 // even with an error, which names a client that is not served.
 func (a *Application) Settle(limit time.Duration) (outcomes []Outcome, outage error) {
+	outage = a.AwaitService(time.Now(), limit)
 	end := time.Now()
-	outage = a.AwaitService(end, limit)
 	allArrived := testenv.Until(func() bool {
 		return !slices.ContainsFunc(a.accounts, func(account *Account) bool { return account.awaits(end) })
 	})
