@@ -24,6 +24,10 @@ const (
 	sentinelAware  = "sentinel"
 )
 
+var clientNames = []string{
+	timedCounter, patientCounter, shortLived, workers, largeValues, gateway, expiries, sentinelAware,
+}
+
 const (
 	// The paces leave room for several sites on each core.
 	quickPace = 50 * time.Millisecond

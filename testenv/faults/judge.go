@@ -56,6 +56,20 @@ type finding struct {
 func (f finding) name() string   { return f.who + "/" + string(f.harm) }
 func (f finding) String() string { return f.name() + ": " + f.detail }
 
+// findingNames returns every name that a finding can have.
+func findingNames() (names []string) {
+	add := func(who string, harms ...harm) {
+		for _, h := range harms {
+			names = append(names, finding{who: who, harm: h}.name())
+		}
+	}
+	for _, client := range clientNames {
+		add(client, lost, doubled, failed, paused)
+	}
+	add(theFleet, notWhole, outage, trace, exit)
+	return names
+}
+
 // isFinal reports whether no stall of this machine can explain the finding.
 func (f finding) isFinal() bool { return slices.Contains([]harm{lost, doubled, trace, exit}, f.harm) }
 

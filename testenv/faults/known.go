@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	_ "embed"
 	"fmt"
 	"slices"
@@ -22,41 +23,40 @@ const (
 	sometimes frequency = "sometimes"
 )
 
-// knownFailure is a line of known.txt. It covers only its own findings, so a listed cell still fails for any other.
+// knownFailure is one pattern of findings from a line of known.txt. A listed cell still fails for any other finding.
 type knownFailure struct {
 	line     int
 	cause    string
 	when     frequency
 	cells    pattern
-	findings []pattern
+	findings pattern
 }
 
-func (k knownFailure) covers(f finding) bool {
-	return slices.ContainsFunc(k.findings, func(p pattern) bool { return p.matches(f.name()) })
-}
+func (k knownFailure) covers(f finding) bool { return k.findings.matches(f.name()) }
 
 type knownFailures []knownFailure
 
 func parseKnown(text string) (known knownFailures, err error) {
 	cause := ""
-	for i, line := range strings.Split(text, "\n") {
+	for i, line := range strings.Split(strings.TrimPrefix(text, "\ufeff"), "\n") {
+		line, _, _ = strings.Cut(line, "#")
 		words := strings.Fields(line)
 		switch {
-		case len(words) == 0 || strings.HasPrefix(words[0], "#"):
+		case len(words) == 0:
 		case len(words) == 1 && strings.HasSuffix(words[0], ":"):
 			cause = strings.TrimSuffix(words[0], ":")
 		case cause == "" || len(words) < 3 ||
 			!slices.Contains([]frequency{always, besideStock, sometimes}, frequency(words[0])):
 			return nil, fmt.Errorf("known.txt:%d: want `always|stock|sometimes CELLS FINDINGS...` below a `cause:`", i+1)
 		default:
-			if _, err := choose(words[1]); err != nil {
+			_, err := choose(words[1])
+			for _, word := range words[2:] {
+				err = cmp.Or(err, pattern(word).check(findingNames()))
+				known = append(known, knownFailure{i + 1, cause, frequency(words[0]), pattern(words[1]), pattern(word)})
+			}
+			if err != nil {
 				return nil, fmt.Errorf("known.txt:%d: %w", i+1, err)
 			}
-			k := knownFailure{line: i + 1, cause: cause, when: frequency(words[0]), cells: pattern(words[1])}
-			for _, word := range words[2:] {
-				k.findings = append(k.findings, pattern(word))
-			}
-			known = append(known, k)
 		}
 	}
 	return known, nil
@@ -83,7 +83,7 @@ func (known knownFailures) causesOf(found []finding) (causes []string) {
 	return slices.Compact(causes)
 }
 
-// absent returns the lines that should have covered one of the findings, and cover none.
+// absent returns the patterns that should have covered one of the findings, and cover none.
 func (known knownFailures) absent(found []finding, withStock bool) knownFailures {
 	return slices.DeleteFunc(slices.Clone(known), func(k knownFailure) bool {
 		return k.when == sometimes || k.when == besideStock && !withStock || slices.ContainsFunc(found, k.covers)

@@ -136,20 +136,34 @@ func (p pattern) matches(name string) bool {
 	return true
 }
 
-// choose returns the cells that match any of the patterns, which have blanks between them. None stands for all.
-func choose(patterns string) ([]cell, error) {
-	cells := table()
-	chosen := map[cell]bool{}
-	for text := range strings.FieldsSeq(patterns) {
-		matched := false
-		for _, c := range cells {
-			if pattern(text).matches(c.String()) {
-				chosen[c], matched = true, true
+// check returns an error unless each of the pattern's globs helps to match one of the names, so that typos show.
+func (p pattern) check(names []string) error {
+	parts := strings.Split(string(p), "/")
+	for i, globs := range parts {
+		for glob := range strings.SplitSeq(globs, ",") {
+			narrowed := pattern(strings.Join(slices.Concat(parts[:i], []string{glob}, parts[i+1:]), "/"))
+			if !slices.ContainsFunc(names, narrowed.matches) {
+				return fmt.Errorf("%q matches nothing; names are like %s", narrowed, names[0])
 			}
 		}
-		if !matched {
-			return nil, fmt.Errorf("no cell matches %q; cells have names such as %v, and -list prints all", text, cells[0])
+	}
+	return nil
+}
+
+// choose returns the cells that match any of the patterns, which have blanks between them. None stands for all.
+func choose(patterns string) ([]cell, error) {
+	cells, texts := table(), strings.Fields(patterns)
+	var names []string
+	for _, c := range cells {
+		names = append(names, c.String())
+	}
+	for _, text := range texts {
+		if err := pattern(text).check(names); err != nil {
+			return nil, fmt.Errorf("%w, and -list prints all", err)
 		}
 	}
-	return slices.DeleteFunc(cells, func(c cell) bool { return len(chosen) > 0 && !chosen[c] }), nil
+	return slices.DeleteFunc(cells, func(c cell) bool {
+		matches := func(text string) bool { return pattern(text).matches(c.String()) }
+		return len(texts) > 0 && !slices.ContainsFunc(texts, matches)
+	}), nil
 }

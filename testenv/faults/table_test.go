@@ -16,7 +16,7 @@ func TestChoose(t *testing.T) {
 			t.Errorf("%s: got %v, %v", patterns, cells, err)
 		}
 	}
-	for _, patterns := range []string{"cut kiled", "disk-full/application", "cut/all/3s/x", "["} {
+	for _, patterns := range []string{"cut kiled", "disk-full/application", "cut/all/3s/x", "cut/all,replcia", "["} {
 		if _, err := choose(patterns); err == nil {
 			t.Errorf("%s is accepted", patterns)
 		}
@@ -29,6 +29,7 @@ func TestKnownFailures(t *testing.T) {
 	}
 	for _, text := range []string{
 		"\nalways cut */lost", "a:\noften cut */lost", "a:\nalways cut", "a:\nalways cot */lost",
+		"a:\nsometimes cut gatway/lost", "\ufeff# a comment\r\nalways", "a:\nalways cut # */lost",
 	} {
 		if _, err := parseKnown(text); err == nil || !strings.HasPrefix(err.Error(), "known.txt:2: ") {
 			t.Errorf("%q: got %v", text, err)

@@ -90,6 +90,7 @@ func TestVerdicts(t *testing.T) {
 		{"listed elsewhere", crash, "always cut */errors", runs{closed}, nil, "FAIL 1+0 workers/errors"},
 		{"more than listed", crash, "always killed */errors", runs{cutOff}, nil, "FAIL 1+0 workers/lost workers/errors"},
 		{"listed and fixed", crash, "always killed */errors", runs{fine}, nil, "FAIL 3+0"},
+		{"half fixed", crash, "always killed */errors */lost", runs{closed}, nil, "FAIL 3+0 workers/errors"},
 		{"listed and lucky", crash, "always killed */errors", runs{fine, closed}, nil, "known 2+0 workers/errors"},
 		{"a listed race", crash, "sometimes killed */errors", runs{fine}, nil, "ok 1+0"},
 		{"listed, without stock", blip, "stock cut */errors", runs{closed}, nil, "ok 1+0"},
