@@ -86,8 +86,11 @@ func run(ctx context.Context, o options) error {
 	}
 	fmt.Fprintf(os.Stdout, "cells to try: %d; table.md and the logs go to %s\n", len(cells), o.dir)
 	verdicts := examineAll(ctx, o, e, cells)
+	if ctx.Err() != nil {
+		err = errors.New("interrupted; ARGS=-resume continues the run")
+	}
 	return errors.Join(os.WriteFile(filepath.Join(o.dir, "table.md"), markdown(verdicts), 0o644),
-		conclude(os.Stdout, verdicts), ctx.Err())
+		conclude(os.Stdout, o, verdicts), err)
 }
 
 func newExaminer(ctx context.Context, o options) (examiner, error) {

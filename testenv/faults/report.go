@@ -37,8 +37,23 @@ func (v verdict) summary(subject string) string {
 	if r.NotWhole != "" {
 		whole = "not whole"
 	}
-	return fmt.Sprintf("pause %.2f s, %d errors, %d lost, %d doubled; %s; noticed by %s", sum.Pause.Seconds(),
-		len(sum.Errors), sum.Lost, sum.Doubled, whole, cmp.Or(strings.Join(r.Noticed, " and "), "nothing"))
+	return fmt.Sprintf("pause %.2f s (%s), %d errors, %d lost, %d doubled; %s; noticed by %s", sum.Pause.Seconds(),
+		sum.Client, len(sum.Errors), sum.Lost, sum.Doubled, whole, cmp.Or(strings.Join(r.Noticed, " and "), "nothing"))
+}
+
+// reasons says why the cell fails.
+func (v verdict) reasons() (reasons []string) {
+	for _, f := range v.unlisted {
+		reasons = append(reasons, f.String())
+	}
+	for _, k := range v.absent {
+		reasons = append(reasons, fmt.Sprintf("%s did not show; take it out of known.txt:%d, and of any other line of %s",
+			k.findings, k.line, k.cause))
+	}
+	if v.err != nil {
+		reasons = append(reasons, v.err.Error())
+	}
+	return reasons
 }
 
 func (v verdict) print(out io.Writer) {
@@ -48,37 +63,37 @@ func (v verdict) print(out io.Writer) {
 			fmt.Fprintf(out, "      %-7s %s\n", name, summary)
 		}
 	}
-	for _, f := range v.unlisted {
-		fmt.Fprintln(out, "    >", f)
+	for _, reason := range v.reasons() {
+		fmt.Fprintln(out, "    >", reason)
 	}
-	for _, k := range v.absent {
-		fmt.Fprintf(out, "    > %s did not show; take the cell out of known.txt:%d\n", k.cause, k.line)
-	}
-	if v.err != nil {
-		fmt.Fprintln(out, "    >", v.err)
+	if own := v.results[ours]; v.fails() && len(own) > 0 {
+		fmt.Fprintln(out, "      logs:", own[len(own)-1].Folder) // A cached result has them in an earlier run's folder.
 	}
 	if len(v.unjudged) > 0 {
 		fmt.Fprintf(out, "!!! SKIPPED the pauses of %v, since this machine stalled: %v\n", v.cell, v.unjudged)
 	}
 }
 
+var inTable = strings.NewReplacer("\n", " ", "|", `\|`, "*", `\*`, "<", `\<`)
+
 // markdown returns the table of all verdicts.
 func markdown(verdicts []verdict) []byte {
-	text := fmt.Appendf(nil, "| cell | verdict | %s | findings |\n|---|---|---|---|---|---|\n",
+	text := fmt.Appendf(nil, "| cell | verdict | %s | findings | why |\n|---|---|---|---|---|---|---|\n",
 		strings.Join(subjectNames, " | "))
 	for _, v := range verdicts {
 		var names []string
 		for _, f := range v.found {
 			names = append(names, f.name())
 		}
-		text = fmt.Appendf(text, "| %v | %s | %s | %s | %s | %s |\n", v.cell, v.word(),
-			v.summary(ours), v.summary(stock), v.summary(lastRelease), strings.Join(names, " "))
+		why := inTable.Replace(strings.Join(slices.Concat(v.reasons(), v.causes), "; "))
+		text = fmt.Appendf(text, "| %v | %s | %s | %s | %s | %s | %s |\n", v.cell, v.word(),
+			v.summary(ours), v.summary(stock), v.summary(lastRelease), strings.Join(names, " "), why)
 	}
 	return text
 }
 
 // conclude prints the totals, and returns an error if any cell fails.
-func conclude(out io.Writer, verdicts []verdict) error {
+func conclude(out io.Writer, o options, verdicts []verdict) error {
 	byWord, byCause := map[string][]string{}, map[string]int{}
 	for _, v := range verdicts {
 		byWord[v.word()] = append(byWord[v.word()], v.cell.String())
@@ -92,7 +107,8 @@ func conclude(out io.Writer, verdicts []verdict) error {
 	failing := byWord["FAIL"]
 	fmt.Fprintf(out, "cells: %d ok, %d known, %d failed\n", len(byWord["ok"]), len(byWord["known"]), len(failing))
 	if len(failing) > 0 {
-		return fmt.Errorf("repeat the failed cells with ONLY='%s'", strings.Join(failing, " "))
+		return fmt.Errorf("to repeat the failed cells: make faults FOLDER=%q VALKEY=%q FROM=%q ONLY=%q",
+			o.bin, o.valkey, o.from, strings.Join(failing, " "))
 	}
 	return nil
 }

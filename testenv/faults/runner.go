@@ -36,6 +36,7 @@ func newRunner(s subject, o options, sites chan struct{}) (*runner, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the programs of %s: %w", s.name, err)
 	}
+	fmt.Fprintf(os.Stdout, "%s: %s", s.name, version)
 	files := []string{s.program("server"), s.program("sentinel")}
 	for _, glob := range trialSources {
 		matches, _ := filepath.Glob(glob) // The patterns are well formed.

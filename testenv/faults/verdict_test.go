@@ -119,7 +119,7 @@ func TestUntriedCellFails(t *testing.T) {
 		{own: broken},
 		{own: replay([]result{{}}), references: map[string]source{lastRelease: broken}},
 	} {
-		if conclude(t.Output(), []verdict{e.examine(t.Context(), table()[0])}) == nil {
+		if conclude(t.Output(), options{}, []verdict{e.examine(t.Context(), table()[0])}) == nil {
 			t.Error("the run passes")
 		}
 	}
