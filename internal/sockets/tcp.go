@@ -34,14 +34,24 @@ func LimitUnsent(fd int32, bytes int) {
 // has undelivered bytes at all. A peer that merely does not read still answers. TCP_USER_TIMEOUT would count that too.
 func Unacknowledged(fd int32) (silence time.Duration, isPending bool) {
 	info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO)
-	if err != nil || info.Unacked == 0 && info.Notsent_bytes == 0 {
+	if err != nil {
 		return 0, false
 	}
-	return silenceOf(info), true
+	return silenceOf(info), info.Unacked > 0 || info.Notsent_bytes > 0
 }
 
-// lostProbes is how many probes of a closed window must be unanswered in a row. The last may be on its way, and Linux
-// answers only one in half a second.
+// Repetitions returns how many repeated packets or probes in a row a TCP connection has sent without an answer. The
+// last may still be on its way.
+func Repetitions(fd int32) int {
+	info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO)
+	if err != nil {
+		return 0
+	}
+	return int(max(info.Probes, info.Retransmits))
+}
+
+// lostProbes is how many probes, of a closed window or an idle connection, must be unanswered in a row. The last may be
+// on its way, and Linux answers only one in half a second.
 const lostProbes = 3
 
 func silenceOf(info *unix.TCPInfo) time.Duration {

@@ -33,7 +33,9 @@ func (f *port) dial(ctx context.Context, r *route, from core.Entry, limit time.D
 		}
 		return nil
 	}}
-	d.KeepAliveConfig = keepAlive(f.timeouts().Unreachable)
+	d.KeepAliveConfig = net.KeepAliveConfig{
+		Enable: true, Idle: keepAliveEvery, Interval: keepAliveEvery, Count: keepAliveProbes,
+	}
 	server, err := d.DialContext(ctx, "tcp", r.primary)
 	if err != nil {
 		return nil, err
@@ -48,13 +50,4 @@ func (f *port) dial(ctx context.Context, r *route, from core.Entry, limit time.D
 	}
 	d.LocalAddr = net.TCPAddrFromAddrPort(netip.AddrPortFrom(source, 0))
 	return d.DialContext(ctx, "tcp", to.String())
-}
-
-// keepAlive makes the kernel end an idle connection whose probes get no answer for about the time unreachable.
-func keepAlive(unreachable time.Duration) net.KeepAliveConfig {
-	const probes = 3
-	return net.KeepAliveConfig{
-		Enable: true, Idle: min(max(unreachable, keepAliveIdleMin), keepAliveIdleMax),
-		Interval: min(max(unreachable/probes, time.Second), time.Minute), Count: probes,
-	}
 }

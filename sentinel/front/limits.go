@@ -19,9 +19,10 @@ const (
 	viewMemory = 10 * time.Second
 	// dialMax is the timeout of one attempt to connect to the primary.
 	dialMax = time.Second
-	// keepAliveIdleMin and keepAliveIdleMax bound the time after which the kernel probes an idle connection to a server.
-	// There may be one for each client.
-	keepAliveIdleMin, keepAliveIdleMax = 5 * time.Second, 15 * time.Second
+	// The kernel probes an idle connection to a server, so that its silence shows. It gives up after the most probes
+	// that Linux allows, which is about when a server with the default tcp-keepalive does.
+	keepAliveEvery  = 5 * time.Second
+	keepAliveProbes = 127
 	// acceptPause is the delay after a failed accept, as when file descriptors run out.
 	acceptPause = 50 * time.Millisecond
 	// logEvery is the minimum interval between log lines about clients that were turned away.

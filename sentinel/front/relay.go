@@ -37,6 +37,8 @@ type end struct {
 	events uint32
 	// awaitsAck is set for a server's socket that may have undelivered bytes.
 	awaitsAck bool
+	// suspicion is nil unless that socket gets no acknowledgements.
+	suspicion *suspicion
 	leaving
 }
 
@@ -54,10 +56,8 @@ type relay struct {
 
 	ends    map[int32]*end
 	sweptAt time.Time
-	// awaitsAcks is set if any end has awaitsAck.
-	awaitsAcks bool
-	watchedAt  time.Time
-	buffer     [chunkBytes]byte
+	watcher relayWatch
+	buffer  [chunkBytes]byte
 }
 
 func newRelay(f *port) (*relay, error) {
@@ -99,7 +99,7 @@ func (r *relay) run(ctx context.Context) {
 	var events [eventsMax]unix.EpollEvent
 	var via *route // via identifies the primary to which all current clients are relayed.
 	for {
-		patience := r.dropUnreachable()
+		patience := r.dropDead()
 		if d := r.drain.Load(); d != nil {
 			patience = r.sweep(d)
 		}
@@ -178,9 +178,7 @@ func (e *end) readable() bool { return !e.ended && len(e.peer.unsent) == 0 }
 // send writes data to a socket, and buffers what the socket does not accept. It returns false if the pair must be
 // closed.
 func (r *relay) send(to *end, data []byte) bool {
-	if to.isServer {
-		to.awaitsAck, r.awaitsAcks = true, true
-	}
+	to.awaitsAck = to.isServer
 	n, errno := sockets.Write(to.fd, data)
 	switch {
 	case errno == unix.EAGAIN || errno == unix.EINTR:
@@ -235,6 +233,11 @@ func (r *relay) release(e *end) {
 
 // drop closes a registered pair and removes it from r.ends.
 func (r *relay) drop(e *end) {
+	for _, each := range [...]*end{e, e.peer} {
+		if each.suspicion != nil {
+			sockets.DiscardOnClose(each.fd)
+		}
+	}
 	r.release(e)
 	delete(r.ends, e.fd)
 	delete(r.ends, e.peer.fd)
