@@ -7,4 +7,17 @@
 //
 // Each end may send InitialWindow bytes on a new stream, and more only when the receiver grants credit. A receiver must
 // therefore always be able to buffer whatever arrives on the link.
+//
+// # Migration
+//
+// A stream can continue on another link to the same event loop of the server, with no byte lost or repeated. For that,
+// each end keeps the data that it has sent until a KindAck covers it.
+//
+//	front port                             server
+//	Recall the old link, Migrate    ──▶    Recall the old link
+//	                                ◀──    Adopt
+//	AskToResume, Resume             ──▶    Resume
+//
+// The server's answer has no data with it, so it passes where only small packets do. Until it has come, the stream may
+// be on either link, and the front port must keep both open.
 package mux

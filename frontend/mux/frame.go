@@ -8,8 +8,8 @@ import (
 // Kind is the first byte of a frame.
 type Kind byte
 
-// The kinds of frames. Only a front port sends KindOpen, KindEnd, KindConfirm, KindNote, KindPing and KindDrop, and
-// only a server KindAbort, KindRefuse and KindPong.
+// The kinds of frames. Only a front port sends KindOpen, KindEnd, KindConfirm, KindNote, KindPing, KindDrop and
+// KindMigrate, and only a server KindAbort, KindRefuse and KindPong.
 const (
 	KindOpen   Kind = 'O' // opens a stream; the body is its client's address
 	KindData   Kind = 'D' // the next bytes of the stream
@@ -17,7 +17,7 @@ const (
 	KindEnd    Kind = 'E' // the client has stopped sending, but may await replies; Value is endValue
 	KindClose  Kind = 'X' // the sender has closed and forgotten the stream
 	KindAbort  Kind = 'A' // KindClose for a killed client, whose pending replies are to be discarded
-	KindRefuse Kind = 'R' // rejects a KindOpen, because this connection accepts no more streams
+	KindRefuse Kind = 'R' // rejects a KindOpen, because this connection accepts no more streams, or a migration
 
 	KindConfirm Kind = 'K' // Value counts the session's recovery points that the front port has received
 	KindNote    Kind = 'N' // the body is for the server itself; the stream ID is 0
@@ -27,6 +27,12 @@ const (
 	KindPing Kind = 'P' // the body is a Ping
 	KindPong Kind = 'G' // Value is for how many milliseconds the server has received nothing
 	KindDrop Kind = 'Z' // the body is the name of a link that the front port has given up
+
+	// Release 0.7.0 knows none of these.
+
+	KindAck     Kind = 'V' // Value more bytes of data have arrived on the link; the stream ID is 0
+	KindMigrate Kind = 'M' // opens a stream as the continuation of one on another link
+	KindResume  Kind = 'U' // the body says from where a migrating stream is to be sent
 )
 
 // endValue is the Value of a KindEnd frame. Release 0.6.0 also sends 0, on which its servers run the requests that a
@@ -69,7 +75,7 @@ func appendOpen(b []byte, stream uint32, origin netip.AddrPort) []byte {
 // Decoder parses a multiplexed connection's input into frames, from pieces of any size. It allocates nothing.
 type Decoder struct {
 	frame Frame
-	head  [headerBytes + max(originBytes, NoteBytes, pingBytes)]byte
+	head  [headerBytes + max(originBytes, NoteBytes, pingBytes, migrateBytes)]byte
 	// have is the number of bytes in head.
 	have int
 	// left is the number of body bytes of the current KindData frame still to come.
@@ -122,7 +128,7 @@ func (d *Decoder) collect(piece []byte, n int) (rest []byte, whole bool) {
 }
 
 func (k Kind) hasFixedBody() bool {
-	return k == KindOpen || k == KindNote || k == KindPing || k == KindDrop
+	return k == KindOpen || k == KindNote || k == KindPing || k == KindDrop || k == KindMigrate || k == KindResume
 }
 
 func (f *Frame) isValid() bool {
@@ -135,7 +141,11 @@ func (f *Frame) isValid() bool {
 		return f.Value == pingBytes && f.Stream == 0
 	case KindDrop:
 		return f.Value == nameBytes && f.Stream == 0
-	case KindPong:
+	case KindMigrate:
+		return f.Value == migrateBytes
+	case KindResume:
+		return f.Value == resumeBytes
+	case KindPong, KindAck:
 		return f.Stream == 0
 	case KindConfirm:
 		return true

@@ -77,6 +77,7 @@ func TestMalformedFrames(t *testing.T) {
 func FuzzDecoder(f *testing.F) {
 	f.Add([]byte(version1), uint8(3))
 	f.Add([]byte(pingFrame+pongFrame+dropFrame), uint8(5))
+	f.Add([]byte(migrationFrames), uint8(5))
 	f.Fuzz(func(t *testing.T, input []byte, size uint8) {
 		whole, wholeErr := decode(input, len(input)+1)
 		torn, tornErr := decode(input, int(size)+1)

@@ -33,9 +33,19 @@ const (
 	// bufferKept is the largest buffer capacity that Outbox.Trim does not free.
 	bufferKept = 16 << 10
 
+	// historyMax bounds the memory for a link's unacknowledged data, and exceeds what the kernels usually buffer.
+	// strangerHistoryMax replaces it on a server until a client of the link has logged in.
+	historyMax         = 32 << 20
+	strangerHistoryMax = 2 * InitialWindow
+	// mergedMax is the length up to which the history joins batches, and sparesMax how many buffers it keeps for reuse.
+	mergedMax = 32 << 10
+	sparesMax = 16
+	// owedMax is the amount of data whose acknowledgement is worth a write of its own.
+	owedMax = 512 << 10
+
 	// EmptyMax is how long a server keeps a link that has no stream.
 	EmptyMax = 10 * time.Second
-	// SilenceMax is how long a server keeps a link on which pings have stopped, although TCP works. It cannot tell a
+	// SilenceMax is the time without pings after which a link is cut off, although TCP works. A server cannot tell a
 	// stalled front port from a proxy that forwards nothing.
 	SilenceMax = time.Minute
 	// pongBacklogMax is the length of an unsent batch beyond which Responder.Sweep adds nothing to it.

@@ -24,6 +24,10 @@ type Outbox struct {
 	backlogged turns
 	// repeats counts the turns in a row that the first backlogged stream has had.
 	repeats int
+
+	history history
+	// owed is how many bytes of data have arrived since the last KindAck was sent.
+	owed int
 }
 
 // Open begins a stream for a client.
@@ -57,11 +61,13 @@ func (o *Outbox) Abort(s *Stream) {
 func (o *Outbox) Reject(id uint32, words []byte) {
 	if words = words[:min(len(words), InitialWindow)]; len(words) > 0 {
 		o.buf = append(appendHeader(o.buf, KindData, id, uint32(len(words))), words...)
+		o.history.sent += uint64(len(words))
 	}
 	o.buf = appendHeader(o.buf, KindClose, id, 0)
 }
 
-// Refuse answers the KindOpen of stream id on a link that accepts no more streams.
+// Refuse answers the KindOpen of stream id on a link that accepts no more streams, or ends a migration that has
+// failed.
 func (o *Outbox) Refuse(id uint32) { o.buf = appendHeader(o.buf, KindRefuse, id, 0) }
 
 // Replenish grants the sender more credit once half of window is free, and reports whether it did. held is the number
@@ -78,6 +84,9 @@ func (o *Outbox) Replenish(s *Stream, held, window int) (granted bool) {
 
 // Credit handles a KindCredit frame that lets s send n more bytes.
 func (o *Outbox) Credit(s *Stream, n uint32) error {
+	if s.isRecalled { // The frame of KindResume will have the sum.
+		return nil
+	}
 	if int64(s.credit)+int64(n) > creditMax {
 		return ErrWindow
 	}
@@ -91,7 +100,7 @@ func (o *Outbox) Credit(s *Stream, n uint32) error {
 
 // Schedule queues s for a turn to send. bytes is roughly how much its Source has, and selects the queue.
 func (o *Outbox) Schedule(s *Stream, bytes int) {
-	if s.queued {
+	if s.queued || s.isRecalled {
 		return
 	}
 	s.isLong = bytes > shareMax
@@ -106,6 +115,7 @@ func (o *Outbox) Schedule(s *Stream, bytes int) {
 func (o *Outbox) Next(limit int) []byte {
 	if !o.hasData {
 		o.fill()
+		o.acknowledge()
 	}
 	return o.buf[o.sent:min(len(o.buf), o.sent+limit)]
 }
@@ -118,6 +128,9 @@ func (o *Outbox) Sent(n int) {
 	}
 	if o.sent >= o.share() && !o.wasHeldUp {
 		o.extra = min(o.extra+o.share()/shareGrowth, shareMax-shareMin)
+	}
+	if o.hasData && o.AllowsMigration() {
+		o.buf = o.history.add(o.buf)
 	}
 	o.buf, o.sent = o.buf[:0], 0
 	o.hasData, o.wasHeldUp = false, false
@@ -134,8 +147,9 @@ func (o *Outbox) Congested(rate uint64) (unsent int) {
 // until all of it has been sent.
 func (o *Outbox) Len() int { return len(o.buf) }
 
-// Trim frees the buffer of a link that has nothing to send.
+// Trim frees the buffers of a link that has nothing to send.
 func (o *Outbox) Trim() {
+	o.history.spares = nil
 	if len(o.buf) == 0 && cap(o.buf) > bufferKept {
 		o.buf = nil
 	}
@@ -169,6 +183,8 @@ func (o *Outbox) serve(s *Stream) bool {
 	} else {
 		binary.BigEndian.PutUint32(o.buf[start+headerBytes-4:], uint32(n))
 		s.credit -= int32(n)
+		s.sent += uint32(n)
+		o.history.sent += uint64(n)
 		o.hasData = true
 	}
 	if n == limit && !s.Stalled() {

@@ -60,14 +60,17 @@ func (p *pair) consume(f *flow) {
 
 // carry moves up to limit bytes in each direction, and returns how many have moved.
 func (p *pair) carry(limit int) int {
-	return p.pump(&p.out, &p.frames, limit) + p.pump(&p.back, &p.grants, limit)
+	return p.pump(&p.out, &p.back, &p.frames, limit) + p.pump(&p.back, &p.out, &p.grants, limit)
 }
 
-func (p *pair) pump(from *mux.Outbox, to *mux.Decoder, limit int) int {
+func (p *pair) pump(from, answers *mux.Outbox, to *mux.Decoder, limit int) int {
 	batch := from.Next(limit)
 	for piece := batch; len(piece) > 0; {
 		frame, rest, err := to.Next(piece)
 		if frame != nil {
+			answers.Track(frame)
+		}
+		if frame != nil && frame.Kind != mux.KindAck {
 			err = p.take(p.flows[frame.Stream], frame)
 		}
 		piece = rest

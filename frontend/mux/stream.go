@@ -17,6 +17,14 @@ type Stream struct {
 	allowed int32 // bytes that the other end may still send
 	queued  bool  // the stream is in one of the outbox's queues
 	isLong  bool  // it was scheduled with more than shareMax bytes; constant while it is queued
+
+	// sent and received count the stream's bytes on all its links, and wrap around.
+	sent, received uint32
+	// attempts counts the stream's frames of KindMigrate.
+	attempts uint32
+	// recalled has the last bytes that the stream has sent, while isRecalled is set.
+	recalled   []byte
+	isRecalled bool
 }
 
 // NewStream returns the state of a newly opened stream.
@@ -36,6 +44,7 @@ func (s *Stream) Receive(n int) error {
 		return ErrWindow
 	}
 	s.allowed -= int32(n)
+	s.received += uint32(n)
 	return nil
 }
 
