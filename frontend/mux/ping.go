@@ -9,11 +9,11 @@ import (
 
 // Ping is a front port's sign of life. It also tells the server how to watch the link.
 type Ping struct {
-	// Name is a random secret, by which another link can have this one ended. It is not 0.
+	// Name is a random secret, by which another link can have this one ended, or take its streams. It is not 0.
 	Name uint64
 	// Period is the time between two pings.
 	Period time.Duration
-	// Unreachable is how long TCP may get no acknowledgement before the link ends.
+	// Unreachable is how long TCP may get no acknowledgement before the link is cut off. A server of 0.7.0 ends it then.
 	Unreachable time.Duration
 }
 
@@ -52,6 +52,7 @@ type Responder struct {
 	// silence is the time since bytes have arrived, and sincePong that since a pong was sent. Both leave out the time for
 	// which the server has not looked.
 	silence, sincePong time.Duration
+	isCutOff           bool
 }
 
 // Hear records that bytes have arrived.
@@ -93,9 +94,17 @@ func (r *Responder) Sweep(o *Outbox, now time.Duration) (hasSent bool) {
 	return true
 }
 
-// IsDead reports whether to end the link, given how long TCP has had no acknowledgement. The kernel of a stalled front
-// port still acknowledges, so silence alone counts only after a long time.
-func (r *Responder) IsDead(unacknowledged time.Duration) bool {
+// IsCutOff reports whether the front port may be gone, given how long TCP has had no acknowledgement. The kernel of a
+// stalled front port still acknowledges, so silence alone counts only after a long time. A link stays cut off until it
+// is heard again, since only its input tells which clients have left meanwhile.
+func (r *Responder) IsCutOff(unacknowledged time.Duration) bool {
 	limit := cmp.Or(r.last.Unreachable, SilenceMax)
-	return unacknowledged >= limit || r.silence >= max(limit, SilenceMax)
+	r.isCutOff = unacknowledged >= limit || r.silence >= limit && (r.isCutOff || r.silence >= SilenceMax)
+	return r.isCutOff
+}
+
+// IsDead reports whether TCP's keepalive, which probes after the time idle, would have ended the link by now. The
+// kernel sends no probes while pongs are unacknowledged.
+func (r *Responder) IsDead(unacknowledged, idle time.Duration) bool {
+	return idle > 0 && unacknowledged > 0 && r.isCutOff && r.silence >= 2*idle
 }

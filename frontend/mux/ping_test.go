@@ -17,7 +17,7 @@ func TestResponder(t *testing.T) {
 	const period = 100 * time.Millisecond
 	var r mux.Responder
 	var o mux.Outbox
-	if r.Sweep(&o, time.Hour) || r.IsDead(0) {
+	if r.Sweep(&o, time.Hour) || r.IsCutOff(0) {
 		t.Error("a front port without pings gets a pong, or loses its link")
 	}
 
@@ -30,19 +30,26 @@ func TestResponder(t *testing.T) {
 	if got := string(mux.AppendDrop(o.Next(mux.InitialWindow), 7)); got != pingFrame+pongFrame+dropFrame {
 		t.Errorf("the frames are written as %q", got)
 	}
-	if r.IsDead(time.Second-1) || !r.IsDead(time.Second) {
+	if r.IsCutOff(time.Second-1) || !r.IsCutOff(time.Second) {
 		t.Error("the front port's limit for acknowledgements does not apply")
 	}
 
 	now := 2 * time.Hour
-	if !r.Sweep(&o, now) || r.IsDead(0) {
+	if !r.Sweep(&o, now) || r.IsCutOff(0) {
 		t.Error("a server that was busy sends no pong, or blames the link")
 	}
 	for range mux.SilenceMax / period {
 		now += period
 		r.Sweep(&o, now)
 	}
-	if !r.IsDead(0) {
-		t.Error("a silent link lasts for ever")
+	if !r.IsCutOff(0) {
+		t.Error("a silent link is never cut off")
+	}
+	const idle = mux.SilenceMax / 2
+	if r.IsDead(0, idle) || r.IsDead(time.Minute, 0) || r.IsDead(time.Minute, 2*idle) || !r.IsDead(time.Minute, idle) {
+		t.Error("the link does not end when TCP's keepalive would end a connection")
+	}
+	if r.Hear(now); r.IsCutOff(0) {
+		t.Error("a link that is heard again stays cut off")
 	}
 }

@@ -252,7 +252,12 @@ func (c *Conn) SetNoDelay(on bool) {
 }
 
 // FD is the socket's descriptor, which the streams of a link have in common. Any goroutine may call it.
-func (c *Conn) FD() int { return int(c.fd) }
+func (c *Conn) FD() int {
+	if c.stream != nil {
+		return int(c.stream.link.Load().conn.fd)
+	}
+	return int(c.fd)
+}
 
 // Remote is the peer's address as Valkey shows it. Any goroutine may call it.
 func (c *Conn) Remote() string { return c.remote }

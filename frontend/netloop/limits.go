@@ -59,7 +59,7 @@ const (
 	linkReadMax = 256 << 10
 
 	// linkBacklogMax is the amount of unsent output at which the loop stops reading a multiplexed link. The data of the
-	// link's streams never reaches it; only control frames that the peer leaves unread do.
+	// link's streams reaches it only in a migration; otherwise it takes control frames that the peer leaves unread.
 	linkBacklogMax = 1 << 20
 
 	// linkWarningEvery is the minimum interval between a loop's warnings about broken links.

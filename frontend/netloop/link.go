@@ -3,6 +3,7 @@ package netloop
 import (
 	"net/netip"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -33,6 +34,11 @@ type link struct {
 	usedAt uint32
 	// isDue says that the link is in Loop.dueLinks.
 	isDue bool
+	// isReplaced is set once a stream has migrated away. The link then carries nothing, and only holds the other streams
+	// until they follow or its socket closes.
+	isReplaced bool
+	// isCutOff is the value of Conn.IsCutOff for the link's streams.
+	isCutOff atomic.Bool
 }
 
 // link returns the link that c implements, or nil for an ordinary connection.
@@ -98,7 +104,7 @@ func (l *Loop) readLink(k *link) {
 	piece := l.linkInput[:l.read(k.conn, l.linkInput)]
 	// A frame can fill the current batch of requests and so make it run. That may close any connection, including this
 	// link.
-	for len(piece) > 0 && !k.conn.flow.Closed() {
+	for len(piece) > 0 && !k.conn.flow.Closed() && !k.isReplaced {
 		frame, rest, err := k.frames.Next(piece)
 		if frame != nil {
 			err = l.takeFrame(k, frame)
@@ -121,8 +127,14 @@ func (l *Loop) dropBrokenLink(k *link, why error) {
 }
 
 func (l *Loop) takeFrame(k *link, f *mux.Frame) error {
+	if k.outbox.Track(f) {
+		l.queueLink(k)
+	}
 	if f.Kind == mux.KindOpen {
 		return l.openStream(k, f)
+	}
+	if f.Kind == mux.KindMigrate {
+		return l.migrateStream(k, f)
 	}
 	s := k.streams[f.Stream]
 	if s != nil {
@@ -148,6 +160,8 @@ func (l *Loop) takeFrame(k *link, f *mux.Frame) error {
 	case f.Kind == mux.KindCredit:
 		l.queueLink(k)
 		return k.outbox.Credit(&s.account, f.Value)
+	case f.Kind == mux.KindResume:
+		l.resumeStream(s, f)
 	case f.Kind == mux.KindEnd:
 		l.endStream(s)
 	case f.Kind == mux.KindClose:
@@ -156,22 +170,34 @@ func (l *Loop) takeFrame(k *link, f *mux.Frame) error {
 	return nil
 }
 
-// dropNamedLink closes a link that its front port has given up, so that the blocked commands on it take no more
-// elements.
+// dropNamedLink closes a link that its front port has given up, with the streams that have not migrated.
 func (l *Loop) dropNamedLink(name uint64) {
-	for _, k := range l.links {
-		if k.responder.HasName(name) && !k.conn.flow.Closed() {
-			l.dropBrokenLink(k, mux.ErrSilent)
-		}
+	switch k := l.namedLink(name); {
+	case k == nil:
+	case k.isReplaced:
+		l.drop(k.conn)
+	default:
+		l.dropBrokenLink(k, mux.ErrSilent)
 	}
 }
 
-// watchLink sends the link a pong if one is due, or closes it if it is dead.
+func (l *Loop) namedLink(name uint64) *link {
+	for _, k := range l.links {
+		if k.responder.HasName(name) && !k.conn.flow.Closed() {
+			return k
+		}
+	}
+	return nil
+}
+
+// watchLink sends the link a pong if one is due. Silence ends a link no sooner than it would an ordinary connection.
 func (l *Loop) watchLink(k *link) {
-	if k.conn.flow.Closed() {
+	if k.conn.flow.Closed() || k.isReplaced {
 		return
 	}
-	if unacknowledged, _ := sockets.Unacknowledged(k.conn.fd); k.responder.IsDead(unacknowledged) {
+	unacknowledged, _ := sockets.Unacknowledged(k.conn.fd)
+	k.isCutOff.Store(k.responder.IsCutOff(unacknowledged))
+	if k.responder.IsDead(unacknowledged, time.Duration(l.server.keepAlive.Load())) {
 		l.dropBrokenLink(k, mux.ErrSilent)
 	} else if k.responder.Sweep(&k.outbox, l.now) {
 		l.queueLink(k)

@@ -310,3 +310,32 @@ func TestLinkAnswersPingsAndEndsByName(t *testing.T) {
 	eventually(t, "the named link's stream is closed", func() bool { return h.opened() == 1 })
 	other.ask(1, "ECHO c\r\n", "$1\r\nc\r\n")
 }
+
+func TestOnlyTheLatestMigrationOfAKnownStreamCounts(t *testing.T) {
+	h := &echo{}
+	s := start(t, Config{}, h)
+	old, overtaken, next := dialLink(t, s, 0), dialLink(t, s, 0), dialLink(t, s, 0)
+	old.streams[0] = new(farStream) // It takes the frames of the link itself.
+	var first mux.Outbox
+	first.AllowMigration()
+	first.Ping(mux.Ping{Name: 7, Period: time.Hour})
+	old.send(string(first.Next(mux.InitialWindow)))
+	old.open(1, 2)
+	old.ask(1, "PING\r\n", "+PONG\r\n")
+	migrate := func(p *frontPort, id uint32, name, attempt byte, want mux.Kind) {
+		t.Helper()
+		p.streams[id] = &farStream{credit: mux.InitialWindow}
+		p.send(frameOf(mux.KindMigrate, id, 16, string([]byte{7: name, 11: 1, 15: attempt})))
+		p.awaitEnd(id, want)
+		p.streams[id].endBy = 0
+	}
+	migrate(next, 1, 8, 2, mux.KindRefuse)
+	migrate(next, 2, 7, 2, mux.KindResume)
+	migrate(overtaken, 1, 7, 1, mux.KindRefuse)
+	old.send(dataFrame(1, "QUIT\r\n"))
+	next.send(frameOf(mux.KindResume, 2, 8, string([]byte{3: 3, 5: 1, 7: 0})))
+	next.ask(2, "ECHO a\r\n", "NG\r\n$1\r\na\r\n")
+	old.Close()
+	eventually(t, "only the stream that has migrated is left", func() bool { return h.opened() == 1 })
+	next.ask(2, "PING\r\n", "+PONG\r\n")
+}

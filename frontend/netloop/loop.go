@@ -6,6 +6,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"valkey/frontend/mux"
 	"valkey/internal/bytequeue"
 	"valkey/internal/clock"
 	"valkey/internal/invariant"
@@ -65,6 +66,8 @@ type Loop struct {
 
 	// links lists the multiplexed sockets from front ports that are open or still carry connections.
 	links []*link
+	// migrated holds the streams that have left the link that opened them.
+	migrated map[mux.Home]*stream
 	// dueLinks lists the multiplexed sockets with output to write at the end of the current batch.
 	dueLinks []*link
 	// linkInput is the scratch buffer for one read from a multiplexed socket.

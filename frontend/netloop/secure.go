@@ -164,7 +164,9 @@ func (s *Server) refuse(c *Conn, err error) {
 }
 
 // Secure reports whether the connection, or the link that carries it, speaks TLS. Any goroutine may call it.
-func (c *Conn) Secure() bool { return c.tls != nil || c.stream != nil && c.stream.link.conn.tls != nil }
+func (c *Conn) Secure() bool {
+	return c.tls != nil || c.stream != nil && c.stream.link.Load().conn.tls != nil
+}
 
 // PeerCertificate returns the peer's verified certificate, or nil. A stream of a multiplexed link does not inherit the
 // link's certificate. Any goroutine may call it.

@@ -14,7 +14,10 @@ import (
 type stream struct {
 	account mux.Stream
 	conn    *Conn
-	link    *link
+	// link changes when the stream migrates.
+	link atomic.Pointer[link]
+	// home is the stream's key in Loop.migrated, or zero until it has migrated.
+	home mux.Home
 
 	// waiting holds the input that the connection has not read yet. arriving is the input that follows it, still in
 	// Loop.linkInput. The flow-control window bounds both, as the kernel bounds a socket's buffer.
@@ -46,6 +49,10 @@ func (c *Conn) Origin() netip.AddrPort {
 // goroutine may call it.
 func (c *Conn) IsStream() bool { return c.stream != nil }
 
+// IsCutOff reports whether the connection is a stream whose front port cannot be reached now, and may be gone. Any
+// goroutine may call it.
+func (c *Conn) IsCutOff() bool { return c.stream != nil && c.stream.link.Load().isCutOff.Load() }
+
 // Confirmed returns, for a multiplexed connection, how many of its session's recovery points the front port has
 // confirmed with mux.KindConfirm, or 0. Any goroutine may call it.
 func (c *Conn) Confirmed() uint32 { return c.stream.confirmed.Load() }
@@ -71,12 +78,9 @@ func (l *Loop) openStream(k *link, f *mux.Frame) error {
 		remote: netip.AddrPortFrom(k.peer, port).String(), local: k.conn.local,
 	}
 	c.limits.Store(l.server.limits)
-	s := &stream{conn: c, link: k, port: port, origin: f.Origin()}
+	s := &stream{conn: c, port: port, origin: f.Origin()}
 	c.stream, s.account = s, mux.NewStream(f.Stream, s)
-	if len(k.streams) == 0 {
-		l.server.emptyLinks.Add(-1)
-	}
-	k.streams[f.Stream] = s
+	l.attach(s, k)
 	l.server.accepted.Add(1)
 	if reject := l.server.handler.Open(c); reject != nil {
 		c.flow.Close()
@@ -89,21 +93,34 @@ func (l *Loop) openStream(k *link, f *mux.Frame) error {
 // closeStream is the counterpart of closeSocket for a multiplexed connection. It tells the front port (the proxy), and
 // frees the stream.
 func (l *Loop) closeStream(s *stream, killed bool) {
-	switch k := s.link; {
+	switch k := s.link.Load(); {
 	case k.conn.flow.Closed():
 	case killed:
 		k.outbox.Abort(&s.account)
 	default:
 		k.outbox.Close(&s.account)
 	}
-	l.queueLink(s.link)
+	l.queueLink(s.link.Load())
 	s.waiting.Clear(&l.blocks)
 	l.removeStream(s)
 }
 
 func (l *Loop) removeStream(s *stream) {
-	k := s.link
-	l.server.givePort(k.peer, s.port)
+	l.server.givePort(s.link.Load().peer, s.port)
+	delete(l.migrated, s.home)
+	l.detach(s)
+}
+
+func (l *Loop) attach(s *stream, k *link) {
+	if len(k.streams) == 0 {
+		l.server.emptyLinks.Add(-1)
+	}
+	k.streams[s.account.ID()] = s
+	s.link.Store(k)
+}
+
+func (l *Loop) detach(s *stream) {
+	k := s.link.Load()
 	delete(k.streams, s.account.ID())
 	if len(k.streams) == 0 && !k.conn.flow.Closed() {
 		k.emptySince = time.Since(l.started)
@@ -113,6 +130,9 @@ func (l *Loop) removeStream(s *stream) {
 
 // receive handles the data of a frame for s. Usually the connection reads it at once; any rest is copied to s.waiting.
 func (l *Loop) receive(s *stream, b []byte) error {
+	if s.ended && s.account.IsRecalled() { // The front port has yet to learn that the migration has failed.
+		return nil
+	}
 	if s.ended {
 		return mux.ErrFrame
 	}
@@ -164,12 +184,13 @@ func (l *Loop) readStream(s *stream, room []byte) int {
 		return 0
 	}
 	c.noteReceived(n)
-	window := s.link.window
+	k := s.link.Load()
+	window := k.window
 	if c.limits.Load().Unauthenticated {
 		window = mux.InitialWindow
 	}
-	if !s.ended && s.link.outbox.Replenish(&s.account, s.waiting.Unread()+len(s.arriving), window) {
-		l.queueLink(s.link)
+	if !s.ended && k.outbox.Replenish(&s.account, s.waiting.Unread()+len(s.arriving), window) {
+		l.queueLink(k)
 	}
 	if s.hasInput() {
 		l.queueReread(c)
@@ -198,13 +219,14 @@ func (s *stream) isFull() bool {
 
 // flushStream schedules a multiplexed connection's output for the next write to the shared socket (its link).
 func (l *Loop) flushStream(s *stream) {
-	s.link.outbox.Schedule(&s.account, s.conn.out.bytes)
-	l.queueLink(s.link)
+	k := s.link.Load()
+	k.outbox.Schedule(&s.account, s.conn.out.bytes)
+	l.queueLink(k)
 }
 
 // mustWait reports whether the multiplexed connection's output cannot be sent in this batch, because flow control or
 // the shared socket holds it up.
-func (s *stream) mustWait() bool { return s.account.Stalled() || s.link.isBlocked() }
+func (s *stream) mustWait() bool { return s.account.Stalled() || s.link.Load().isBlocked() }
 
 // AppendNext implements mux.Source.
 func (s *stream) AppendNext(b []byte, limit int) []byte {
@@ -233,6 +255,7 @@ func (s *stream) AppendNext(b []byte, limit int) []byte {
 
 // Served implements mux.Source.
 func (s *stream) Served() {
+	s.vouch()
 	s.conn.publishUnsent()
 	s.conn.loop.queueChanged(s.conn)
 }

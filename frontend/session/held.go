@@ -72,3 +72,12 @@ func (c *Client) HasAbandonedWait() bool {
 	link, ok := c.Link.(hangUpReporter)
 	return ok && link.HasHungUp() && c.Awaits() == flow.ForClient
 }
+
+// cutOffReporter is a Link that can tell that its peer is out of reach.
+type cutOffReporter interface{ IsCutOff() bool }
+
+// IsCutOff reports whether the client is a kept session whose front port cannot be reached now, and may be gone.
+func (c *Client) IsCutOff() bool {
+	link, ok := c.Link.(cutOffReporter)
+	return ok && link.IsCutOff()
+}

@@ -19,6 +19,7 @@ type fakeLink struct {
 	traffic  uint64
 	notified int
 	addr     string
+	isCutOff bool
 }
 
 func (l *fakeLink) Notify()                            { l.notified++ }
@@ -28,6 +29,7 @@ func (l *fakeLink) Traffic() uint64                    { return l.traffic }
 func (l *fakeLink) FD() int                            { return 7 }
 func (l *fakeLink) Remote() string                     { return l.addr }
 func (l *fakeLink) Local() string                      { return "127.0.0.1:6379" }
+func (l *fakeLink) IsCutOff() bool                     { return l.isCutOff }
 func (l *fakeLink) IsUnix() bool                       { return false }
 func link(s *enginetest.Server, name string) *fakeLink { return s.Client(name).Link.(*fakeLink) }
 
@@ -347,5 +349,24 @@ func TestClientFlags(t *testing.T) {
 		if want := strings.IndexByte("OSed", letter) >= 0; session.HasClientFlag(c, letter) != want {
 			t.Errorf("%c is %t", letter, !want)
 		}
+	}
+}
+
+func TestClientThatIsCutOffTakesNoElementAndKeepsItsPlace(t *testing.T) {
+	s := enginetest.New(t, families.All()...)
+	withLinks(s, "far", "near", "reader")
+	s.Step("run", "far: BLPOP q 0\nnear: BLPOP q 0\nreader: XREAD BLOCK 0 STREAMS s $")
+	link(s, "far").isCutOff, link(s, "reader").isCutOff = true, true
+	s.Step("run", "RPUSH q a b\nXADD s * f v")
+	for name, want := range map[string]bool{"far": true, "near": false, "reader": false} {
+		if waits := s.Client(name).Block != nil; waits != want {
+			t.Errorf("%s waits: %v", name, waits)
+		}
+	}
+	link(s, "far").isCutOff = false
+	s.Step("advance", "1s")
+	endRound(s)
+	if s.Client("far").Block != nil {
+		t.Error("the client that has returned does not get the element that is left")
 	}
 }

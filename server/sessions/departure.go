@@ -131,13 +131,13 @@ func deadlineOf(cl *session.Client) clock.Instant {
 }
 
 // Leaving reports whether a front port may not yet have read the state of a session that was handed back to it. Exiting
-// now could lose that state.
+// now could lose that state. A front port that is cut off would not get it anyway.
 func (k *Keeper) Leaving() bool {
 	if k.engine.Now()-k.leftMs >= handOverWaitMs {
 		return false
 	}
 	for cl := range k.engine.Front.Clients.All {
-		if cl.HasLeft() {
+		if cl.HasLeft() && !cl.IsCutOff() {
 			return true
 		}
 	}

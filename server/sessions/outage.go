@@ -64,7 +64,7 @@ func (v *protection) waitedMs(nowMs clock.Instant) int64 {
 	if cl.Block == nil && !cl.Listens() && !v.hasUncommitted() {
 		return 0
 	}
-	if v.outage != number {
+	if v.outage != number || cl.IsCutOff() { // No error would reach the client, and the next primary may have its reply.
 		v.outage, v.stalledMs = number, nowMs
 	}
 	return nowMs.MsSince(v.stalledMs)

@@ -15,12 +15,16 @@ type hostLink struct {
 	outbox    mux.Outbox
 	streams   []*keptConn
 	responder mux.Responder
+	// isReplaced is set once a stream has migrated away.
+	isReplaced bool
 }
 
 // keptConn is a server's end of a stream.
 type keptConn struct {
 	account mux.Stream
-	client  *keptClient
+	// home is zero until the stream has migrated.
+	home   mux.Home
+	client *keptClient
 	// up is the input that the server has yet to read, and down the output that it has yet to send.
 	up, down  []byte
 	confirmed uint32
@@ -41,14 +45,11 @@ func (c *keptConn) Served() {}
 // read dispatches the frames that arrive in this tick.
 func (l *hostLink) read() {
 	l.responder.Sweep(&l.outbox, l.port.k.f.Now)
-	if unacknowledged, _ := l.Unacknowledged(); l.responder.IsDead(unacknowledged) {
-		l.end()
-	}
 	if !l.isOpen() || l.loss.up || l.serverHasClosed {
 		return
 	}
 	l.isAccepted = true
-	for piece := l.arriving(&l.up, math.MaxInt); len(piece) > 0; {
+	for piece := l.arriving(&l.up, math.MaxInt); len(piece) > 0 && !l.isReplaced; {
 		l.responder.Hear(l.port.k.f.Now)
 		frame, rest, err := l.frames.Next(piece)
 		if frame != nil {
@@ -66,6 +67,7 @@ func (l *hostLink) read() {
 
 func (l *hostLink) take(f *mux.Frame) error {
 	h := l.host
+	l.outbox.Track(f)
 	i := slices.IndexFunc(l.streams, func(c *keptConn) bool { return c.account.ID() == f.Stream })
 	switch {
 	case f.Kind == mux.KindOpen:
@@ -84,8 +86,13 @@ func (l *hostLink) take(f *mux.Frame) error {
 				other.end()
 			}
 		}
+	case f.Kind == mux.KindMigrate:
+		l.adopt(f)
 	case i < 0:
-		return mux.ErrFrame
+	case f.Kind == mux.KindResume:
+		if !l.outbox.Resume(&l.streams[i].account, f) {
+			return mux.ErrFrame
+		}
 	case f.Kind == mux.KindData:
 		l.streams[i].up = append(l.streams[i].up, f.Bytes...)
 		return l.streams[i].account.Receive(len(f.Bytes))
@@ -100,8 +107,44 @@ func (l *hostLink) take(f *mux.Frame) error {
 	return nil
 }
 
+// adopt takes a migrating stream over from another link, or refuses.
+func (l *hostLink) adopt(f *mux.Frame) {
+	home := f.Home()
+	for _, old := range l.host.links {
+		i := slices.IndexFunc(old.streams, func(c *keptConn) bool {
+			return c.home == home || c.home == mux.Home{} && old.responder.HasName(home.Link) && c.account.ID() == home.ID
+		})
+		if i < 0 || old.serverHasClosed || old.streams[i].account.IsPast(f) {
+			continue
+		}
+		old.recall()
+		c := old.streams[i]
+		old.streams, l.streams = slices.Delete(old.streams, i, i+1), append(l.streams, c)
+		c.home = home
+		l.outbox.Adopt(&c.account, f)
+		return
+	}
+	l.outbox.Refuse(f.Stream)
+}
+
+func (l *hostLink) recall() {
+	if l.isReplaced {
+		return
+	}
+	l.isReplaced = true
+	var accounts []*mux.Stream
+	for _, c := range l.streams {
+		accounts = append(accounts, &c.account)
+	}
+	l.outbox.Recall(accounts)
+}
+
 // flush sends the streams' output.
 func (l *hostLink) flush() {
+	if l.isReplaced {
+		return
+	}
+	l.outbox.Trust()
 	for _, c := range l.streams {
 		l.outbox.Replenish(&c.account, len(c.up), mux.InitialWindow)
 		if len(c.down) > 0 {

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"slices"
 
+	"valkey/frontend/command"
 	"valkey/frontend/session"
 	"valkey/internal/clock"
 	"valkey/store"
@@ -36,6 +37,9 @@ const AnyType store.Type = 255
 
 // alarmPauseMs is the minimum time between two checks of the queues' alarms, as each check visits all queues.
 const alarmPauseMs = 50
+
+// cutOffRetryMs is the time after which a client that was passed over is looked at again.
+const cutOffRetryMs = 100
 
 // join appends a client to the queue of each of its keys, and returns its queue entries.
 func (k *keyQueues) join(client waiter, o *For) []queueEntry {
@@ -235,10 +239,23 @@ func (t *Table) serve(q *waitQueue, retry Retry) {
 		k.next = p.next
 		t.front.Advance(t.front.LastNs) // Advance the clock by the time that the previous command took.
 		if t.hasValue(q) || p.wait.onGone {
-			retry(p.wait.client)
+			t.offer(q, p.wait.waiter, retry)
 		} else if q.onGone == 0 {
 			break // The value is used up, and no client waits for the key's deletion.
 		}
 	}
 	k.next = nil
+}
+
+// offer retries a client's command, unless that would take an element for a client that may be gone. Such a client
+// keeps its place in the queue.
+func (t *Table) offer(q *waitQueue, w waiter, retry Retry) {
+	if w.client.IsCutOff() {
+		if cmd, known := t.front.Commands.Find(w.block.Argv); known && cmd.Flags.Has(command.Write) {
+			q.alarm = Earlier(q.alarm, t.front.Now()+cutOffRetryMs)
+			t.keys.alarm = Earlier(t.keys.alarm, q.alarm)
+			return
+		}
+	}
+	retry(w.client)
 }
