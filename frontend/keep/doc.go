@@ -11,7 +11,7 @@
 // A connection may instead become a link (package mux), each of whose streams begins in one of these ways. The number
 // picks one of the server's event loops, and the answer says how many there are:
 //
-//	KEEPSESSION 1 LINK number    ──▶ +OK loops, and PINGS if the number has AsksForPings
+//	KEEPSESSION 1 LINK number    ──▶ +OK loops, and a word for the LinkLevel that the number asks for
 //
 // On a link, NEW and RESUME may be followed by Terms. The server may then protect the session, that is, replicate
 // receipts that let it survive a crash (docs/adr/0025-receipts.md), and the front port sends nothing before the first

@@ -6,11 +6,20 @@ import (
 	"valkey/frontend/keep"
 )
 
-func TestOnlyAFrontPortThatAsksHearsOfPings(t *testing.T) {
-	for number, want := range map[uint32]string{5: "+OK 4\r\n", 5 | keep.AsksForPings: "+OK 4 PINGS\r\n"} {
-		line := string(keep.LinkAnswer(number, 4))
-		if loops, pings, ok := keep.ParseLinkAnswer(line); line != want || !ok || loops != 4 || pings != (number != 5) {
-			t.Errorf("link %d gets %q, which is read as %d, %v, %v", number, line, loops, pings, ok)
+func TestFrontPortHearsOnlyOfTheLevelThatItAsksFor(t *testing.T) {
+	for _, c := range []struct {
+		number uint32
+		line   string
+		level  keep.LinkLevel
+	}{
+		{5, "+OK 4\r\n", keep.Plain},
+		{5 | 1<<31, "+OK 4 PINGS\r\n", keep.Pings},
+		{5 | 1<<31 | 1<<30, "+OK 4 PINGS\r\n", keep.Pings},
+		{5 | keep.AsksForMigration, "+OK 4 MIGRATION\r\n", keep.Migration},
+	} {
+		line := string(keep.LinkAnswer(c.number, 4))
+		if loops, level, ok := keep.ParseLinkAnswer(line); line != c.line || !ok || loops != 4 || level != c.level {
+			t.Errorf("link %d gets %q, which is read as %d, %v, %v", c.number, line, loops, level, ok)
 		}
 	}
 }

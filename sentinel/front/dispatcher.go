@@ -35,7 +35,7 @@ type dispatcher struct {
 }
 
 func newDispatcher(ctx context.Context, f *port) (*dispatcher, error) {
-	d := &dispatcher{port: f, ctx: ctx, firstNumber: rand.Uint32N(1 << 30)}
+	d := &dispatcher{port: f, ctx: ctx, firstNumber: rand.Uint32N(1 << 28)}
 	d.certificates.renew(&f.options)
 	for i := range f.options.Threads {
 		l, err := newLoop(d, i)

@@ -54,16 +54,16 @@ func (d *dispatcher) introduce(conn net.Conn, config *tls.Config, greet func(io.
 // records that in r and returns core.ErrNoLinks.
 func (d *dispatcher) dialLink(
 	ctx context.Context, r *route, from core.Entry, number uint32, limit time.Duration,
-) (w *wire, knowsPings bool, err error) {
-	greeting := resp.AppendCommand(nil, keep.Command, keep.Version, keep.Link, fmt.Sprint(number|keep.AsksForPings))
+) (w *wire, level keep.LinkLevel, err error) {
+	greeting := resp.AppendCommand(nil, keep.Command, keep.Version, keep.Link, fmt.Sprint(number|keep.AsksForMigration))
 	w, err = d.dialWire(ctx, r, from, limit, func(server io.ReadWriter) error {
 		answer, err := request(server, greeting)
 		if err != nil {
 			return err
 		}
-		if loops, pings, accepted := keep.ParseLinkAnswer(answer); accepted {
+		if loops, known, accepted := keep.ParseLinkAnswer(answer); accepted {
 			d.serverLoops.Store(int32(min(loops, linksMax)))
-			knowsPings = pings
+			level = known
 			return nil
 		}
 		if err = core.RefusalOf(answer); errors.Is(err, core.ErrNoSessions) {
@@ -72,7 +72,7 @@ func (d *dispatcher) dialLink(
 		}
 		return err
 	})
-	return w, knowsPings, err
+	return w, level, err
 }
 
 // takesLinks reports whether it is worth trying to open a link (one connection that carries many clients) to the

@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"net/netip"
 
+	"valkey/frontend/keep"
 	"valkey/sentinel/front/core"
 )
 
@@ -29,15 +30,13 @@ func (s *poolShell) NextLinkNumber() uint32 {
 func (s *poolShell) DialLink(k *core.Link, from core.Entry, number uint32) (cancel func()) {
 	d, via := s.loop.dispatcher, s.loop.route
 	ctx, cancel := context.WithCancel(via.ctx)
-	var name uint64
-	dial := func() (*wire, error) {
-		w, knowsPings, err := d.dialLink(ctx, via, from, number, dialMax)
-		if knowsPings {
-			name = rand.Uint64() | 1 // The runtime's generator is ChaCha8, so nobody can predict it.
-		}
+	var level keep.LinkLevel
+	dial := func() (w *wire, err error) {
+		w, level, err = d.dialLink(ctx, via, from, number, dialMax)
 		return w, err
 	}
-	s.connect(k, dial, func(w *wire) { k.Connected(w, name) })
+	name := rand.Uint64() | 1 // The runtime's generator is ChaCha8, so nobody can predict it.
+	s.connect(k, dial, func(w *wire) { k.Connected(w, level, name) })
 	return cancel
 }
 
@@ -89,4 +88,10 @@ func (s *poolShell) Refusal(client netip.AddrPort, why error) []byte {
 func (s *poolShell) Abandoned(client netip.AddrPort, why error) {
 	s.loop.dispatcher.port.refusals.Warn().Stringer("client", client).Err(why).
 		Msg("A session cannot continue; further ones may not be logged")
+}
+
+func (s *poolShell) Separated() {
+	s.loop.dispatcher.port.options.Log.Warn().Str("primary", s.loop.route.primary).
+		Msg("Links keep failing while small packets pass, so sessions get separate ones. " +
+			"The path probably drops large packets; check its MTU")
 }

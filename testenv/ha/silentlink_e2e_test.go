@@ -6,6 +6,8 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"regexp"
+	"strings"
 	"sync/atomic"
 	"testing"
 
@@ -32,14 +34,22 @@ func serveEach(t *testing.T, handle func(net.Conn)) (address string) {
 }
 
 // forgetfulProxy forwards to a server, but never the end of a connection. Raising up or down makes the present
-// connections discard that direction.
-type forgetfulProxy struct{ up, down atomic.Int64 }
+// connections discard that direction. While dropsLarge is set, so does a packet's worth of bytes.
+type forgetfulProxy struct {
+	up, down   atomic.Int64
+	dropsLarge atomic.Bool
+}
+
+const packetBytes = 1500
 
 func (p *forgetfulProxy) start(t *testing.T, server string) (address string) {
 	t.Helper()
 	forward := func(to, from net.Conn, era *atomic.Int64) {
 		born, buf := era.Load(), make([]byte, 64<<10)
 		for n, err := from.Read(buf); err == nil; n, err = from.Read(buf) {
+			if n >= packetBytes && p.dropsLarge.Load() {
+				born = -1
+			}
 			if era.Load() == born {
 				_, _ = to.Write(buf[:n]) // A failure is one more silence.
 			}
@@ -92,13 +102,52 @@ func TestSessionsOutlastAProxyThatStopsForwarding(t *testing.T) {
 	worker.play("=> job")
 }
 
-func TestBlockedPopOfADeadLinkTakesNothing(t *testing.T) {
+func TestDeadLinkKeepsNoClientThatHasLeft(t *testing.T) {
 	t.Parallel()
 	server := &ha.Node{Name: "server", Addr: testenv.Start(t).Addr}
 	var proxy forgetfulProxy
-	keptFleet{t: t, front: frontBehind(t, proxy.start(t, server.Addr))}.connect("BLPOP q 0")
+	worker := keptFleet{t: t, front: frontBehind(t, proxy.start(t, server.Addr))}.connect("BLPOP q 0")
 	says(t, server, "blocked_clients:1", "INFO", "clients")
 	proxy.up.Add(1)
 	proxy.down.Add(1)
+	worker.Close()
 	says(t, server, "\nblocked_clients:0", "INFO", "clients")
+}
+
+// Without strict mode no session has a recovery point, so each continues only if its stream migrates.
+func TestLargePacketStallsOnlyItsOwnSession(t *testing.T) {
+	t.Parallel()
+	value := strings.Repeat("x", 10*packetBytes)
+	for request, reply := range map[string]string{"APPEND other " + value: fmt.Sprint(len(value)), "GET large": value} {
+		server := &ha.Node{Name: "server", Addr: testenv.Start(t).Addr}
+		says(t, server, "OK", "SET", "large", value)
+		var proxy forgetfulProxy
+		f := keptFleet{t: t, front: frontBehind(t, proxy.start(t, server.Addr))}
+		large, counter := f.connect("PING => PONG"), f.connect("PING => PONG")
+		subscriber, worker := f.connect("SUBSCRIBE c => c"), f.connect("PING => PONG", "BLPOP q 0")
+		proxy.dropsLarge.Store(true)
+		large.play(request)
+		for n := 1; linksOf(t, server) < 4; n++ {
+			counter.play(fmt.Sprint("INCR n => ", n))
+		}
+		f.connect("RPUSH q job => 1", "PUBLISH c news => 1")
+		worker.play("=> job")
+		subscriber.play("=> news")
+		proxy.dropsLarge.Store(false)
+		large.play("=> " + reply)
+	}
+}
+
+// linksOf counts the sockets on which a server has kept sessions.
+func linksOf(t *testing.T, server *ha.Node) int {
+	t.Helper()
+	list, err := ha.Ask(server, testenv.Patience, "CLIENT", "LIST")
+	if err != nil {
+		t.Fatal(err)
+	}
+	sockets := map[string]bool{}
+	for _, match := range regexp.MustCompile(` fd=(\d+) .* origin=`).FindAllStringSubmatch(fmt.Sprint(list), -1) {
+		sockets[match[1]] = true
+	}
+	return len(sockets)
 }

@@ -102,7 +102,7 @@ func (w *linkFlow) dial(isOpen bool) {
 		w.host.links = append(w.host.links, &hostLink{linkFlow: w})
 	case w.isAccepted:
 		w.isConnected = true
-		w.link.Connected(w, p.k.f.Rand.Uint64()|1)
+		w.link.Connected(w, w.host.linkLevel, p.k.f.Rand.Uint64()|1)
 	}
 }
 

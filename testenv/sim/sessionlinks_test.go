@@ -41,17 +41,17 @@ func TestDeadLinkIsReplacedInTime(t *testing.T) {
 		for _, isIdle := range []bool{false, true} {
 			for _, lost := range losses {
 				f.kept.resting = isIdle
-				f.Run(f.Between(time.Second, 2*time.Second))
-				old, moves := p.flows[0], p.metrics[core.Moved]
+				f.Run(time.Minute + f.Between(time.Second, 2*time.Second)) // A quick series would separate the sessions.
+				old := p.flows[0]
 				old.loss = lost
-				isReplaced := func() bool { return p.metrics[core.Moved] > moves && old.serverHasClosed }
+				isReplaced := func() bool { return old.frontHasClosed && old.serverHasClosed }
 				if !f.Until(p.pool.Timeouts.Link+reconnection, isReplaced) {
 					t.Fatalf("within %v, idle %v, %+v: the link is not replaced at both ends", within, isIdle, lost)
 				}
 			}
 		}
-		if got := p.metrics[core.DeadLinks]; got != int64(2*len(losses)) {
-			t.Errorf("%d links count as dead", got)
+		if got := p.metrics[core.DeadLinks]; got != int64(2*len(losses)) || p.metrics[core.Moved] > 0 {
+			t.Errorf("%d links count as dead, and %d sessions have lost their server", got, p.metrics[core.Moved])
 		}
 	}
 }
@@ -81,8 +81,8 @@ func TestCutOffFrontPortShowsItUntilThePrimaryAnswers(t *testing.T) {
 	old := p.flows[0]
 	p.cutTill = f.Now + 20*time.Second
 	f.Run(1500 * time.Millisecond)
-	if !old.serverHasClosed || p.metrics[core.SilentLinks] == 0 || p.metrics[core.CutOffLinks] != 0 {
-		t.Errorf("within a failover's time: closed by the server %v, metrics %v", old.serverHasClosed, p.metrics)
+	if old.frontHasClosed || p.metrics[core.SilentLinks] == 0 || p.metrics[core.CutOffLinks] != 0 {
+		t.Errorf("within a failover's time: closed %v, metrics %v", old.frontHasClosed, p.metrics)
 	}
 	f.Run(3 * time.Second)
 	p.clients[0].hasLeft = true // A load balancer now sends no clients.
@@ -94,5 +94,32 @@ func TestCutOffFrontPortShowsItUntilThePrimaryAnswers(t *testing.T) {
 	}
 	if !f.Until(2*time.Second, isReady) {
 		t.Error("the port does not become ready again")
+	}
+}
+
+func TestSessionsOutlastALongOutageWithTheDefaultWait(t *testing.T) {
+	f, p := linkedPort(t, 1500*time.Millisecond)
+	p.pool.Timeouts = core.Fleet{Settings: timers.Settings{DownAfter: time.Second}}.Timeouts(5*time.Second, false)
+	p.cutTill = f.Now + 3*time.Minute
+	f.Run(3 * time.Minute)
+	replies := f.kept.seen[replyChecked]
+	if !f.Until(time.Minute, func() bool { return f.kept.seen[replyChecked] > replies+100 }) {
+		t.Error("the client does not continue")
+	}
+}
+
+func TestSeparatedSessionsShareALinkAgain(t *testing.T) {
+	f, p := linkedPort(t, 1500*time.Millisecond)
+	p.clients = append(p.clients, p.accept(false), p.accept(true))
+	for _, want := range []int{1, len(p.clients)} {
+		f.Run(time.Second)
+		p.flows[0].loss = loss{up: true}
+		if f.Run(time.Second); len(p.flows) != want {
+			t.Fatalf("%d sessions have %d links, want %d", len(p.clients), len(p.flows), want)
+		}
+	}
+	f.kept.resting = true
+	if !f.Until(11*time.Minute, func() bool { return len(p.flows) == 1 }) || p.metrics[core.Moved] > 0 {
+		t.Errorf("%d links remain, and the metrics are %v", len(p.flows), p.metrics)
 	}
 }

@@ -118,6 +118,8 @@ func (p *frontPort) DialOwn(*core.OwnLink, core.Entry) {
 }
 func (p *frontPort) DoubtSupport() { panic("BUG: every simulated server keeps sessions") }
 
+func (p *frontPort) Separated() { p.k.f.Logf("a front port separates its sessions") }
+
 func (p *frontPort) TakesLinks() bool                 { return true }
 func (p *frontPort) NextLinkNumber() uint32           { return 0 }
 func (p *frontPort) Count(m core.Metric, delta int64) { p.metrics[m] += delta }

@@ -3,6 +3,7 @@ package sim
 import (
 	"time"
 
+	"valkey/frontend/keep"
 	"valkey/server/sessions/receipts"
 )
 
@@ -91,7 +92,10 @@ func newKeptSessions(f *Fleet) *keptSessions {
 func (k *keptSessions) host(s *server) *host {
 	h := k.hosts[s.strict]
 	if h == nil {
-		h = &host{k: k, s: s, process: s.strict, older: k.mixed && k.f.Chance(3)}
+		h = &host{k: k, s: s, process: s.strict, older: k.mixed && k.f.Chance(3), linkLevel: keep.Migration}
+		if k.mixed && k.f.Chance(2) {
+			h.linkLevel = keep.Pings
+		}
 		k.hosts[s.strict] = h
 	}
 	return h

@@ -19,7 +19,8 @@ type host struct {
 	s       *server
 	process *strictProcess
 	// older means that the process acts as a release without receipts.
-	older bool
+	older     bool
+	linkLevel keep.LinkLevel
 
 	table   receipts.Table
 	line    lineage

@@ -3,14 +3,15 @@
 // front, or from the simulator.
 //
 // A session has a part for each job: requests and replies buffer the two directions, recoveryPoints confirms,
-// handOverWait leaves a former primary, search and handshake reach the next one, and exit ends the session. Each link
-// has a watch, which replaces it if it is dead.
+// handOverWait leaves a former primary, search and handshake reach the next one, stall waits for the network, and exit
+// ends the session. Each link has a watch, which replaces it if it is dead, and separation decides who shares one.
 //
 // # Terms
 //
 //   - session: a client connection that outlives its server. It keeps the requests that may have to be sent again.
 //   - link: a connection to the primary that many sessions share (package mux).
 //   - stream: one session's flow-controlled byte stream within a link.
+//   - migration: a stream's change to another link of the same server. Its session stays live.
 //   - progress report: the server's report, after each batch, of how many request bytes it has consumed (package keep).
 //   - recovery point: a progress report up to which all requests are answered and committed. Recovery from a crash
 //     starts there.

@@ -25,7 +25,7 @@ var (
 	errStuck   = errors.New("the client reads no reply, and sends more than a session can carry to the next primary")
 )
 
-// Reasons why a link is given up.
+// Reasons why a link does not carry a session.
 var (
 	errReplaced    = errors.New("the link to the server has fallen silent")
 	errUnreachable = errors.New("the server acknowledges no packet")

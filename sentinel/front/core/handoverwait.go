@@ -30,9 +30,13 @@ func (w *handOverWait) begin() {
 	s.pool.keepTime(s)
 }
 
-// isHopeless reports whether the former primary has been silent for too long to hand over within the recovery time.
+// isHopeless reports whether the former primary has been silent for too long to hand over within the recovery time,
+// or is unreachable.
 func (w *handOverWait) isHopeless() bool {
 	limit := w.session.pool.Timeouts.HandOverWait
+	if w.session.stall != nil {
+		limit = w.session.pool.Timeouts.Link
+	}
 	return limit != 0 && w.session.carrier.silence() >= limit
 }
 

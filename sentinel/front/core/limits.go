@@ -72,10 +72,32 @@ const (
 	// failoverAllowance is how long the sentinels may take to replace a primary that they have found down.
 	failoverAllowance = 3 * time.Second
 
-	// spareWaitMax limits the waits that grow with a link's silence. The server would close the spare after mux.EmptyMax.
+	// outageMax is about how long Linux repeats a packet before it gives a connection up.
+	outageMax = 15 * time.Minute
+	// repeatPauseMax is its longest pause between two repetitions.
+	repeatPauseMax = 2 * time.Minute
+
+	// spareWaitMax limits the wait for a spare's answer. The server would close the spare after mux.EmptyMax.
 	spareWaitMax = mux.EmptyMax * 3 / 4
 	// stallMemory is how long the pongs from a stall of the front port may take to arrive over a congested link.
 	stallMemory = 5 * time.Second
 	// sparePauseMax is the longest time from a spare that has failed to the next.
 	sparePauseMax = time.Second
+	// trimAfter is the time without data after which a link frees its buffers.
+	trimAfter = 10 * time.Second
+)
+
+// Limits of the separation of sessions.
+const (
+	// strikesToSeparate is how often in a row a link must fail while small packets pass, each time within strikeMemory.
+	strikesToSeparate = 2
+	strikeMemory      = time.Minute
+	// separationMemory is how long sessions stay apart after the last such failure.
+	separationMemory = 10 * time.Minute
+	// splitMax is over how many links the sessions of a failed one are spread. One that fails again is split again.
+	splitMax = 64
+	// separateLinksMax is the number of a pool's links from which new sessions share one again, since each is pinged.
+	separateLinksMax = 256
+	// backOffMax is how often the patience doubles for a link that keeps failing with its only session.
+	backOffMax = 4
 )

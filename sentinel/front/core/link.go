@@ -1,11 +1,14 @@
 package core
 
 import (
+	"cmp"
 	"errors"
 	"maps"
 	"math"
 	"slices"
+	"time"
 
+	"valkey/frontend/keep"
 	"valkey/frontend/mux"
 )
 
@@ -16,6 +19,7 @@ type Link struct {
 	key  linkKey
 	// socket is nil until the server has accepted the link.
 	socket     LinkSocket
+	level      keep.LinkLevel
 	frames     mux.Decoder
 	outbox     mux.Outbox
 	streams    map[uint32]*stream
@@ -23,20 +27,25 @@ type Link struct {
 	window     int
 	meter      progressMeter
 	watch      watch
+	strikes    strikes
 	cancelDial func()
+	// usedAt is when data has last arrived.
+	usedAt time.Duration
+	// emigrants counts the streams that are migrating away. While there are any, the link carries nothing, but its end
+	// would end them at the server.
+	emigrants int
 
 	// isDue is set while the link is in links.due.
 	isDue bool
-	// isRetired means that the link takes no new sessions, and closes when its last stream ends.
+	// isRetired means that the link never takes new sessions again.
 	isRetired bool
 	isClosed  bool
 	// isRefused means that the server has answered the greeting with an error.
 	isRefused bool
 }
 
-// Connected gives the link its socket, once the server has accepted it. name is a new mux.Ping.Name, or 0 if the
-// server knows no pings.
-func (k *Link) Connected(socket LinkSocket, name uint64) {
+// Connected gives the link its socket, once the server has accepted it. name is a new mux.Ping.Name.
+func (k *Link) Connected(socket LinkSocket, level keep.LinkLevel, name uint64) {
 	if k.isClosed {
 		socket.Close()
 		return
@@ -44,7 +53,11 @@ func (k *Link) Connected(socket LinkSocket, name uint64) {
 	k.socket, k.window = socket, mux.WindowFor(socket.RoundTrip())
 	socket.LimitUnsent(mux.UnsentMax)
 	k.pool.shell.Count(Links, 1)
-	k.watch.name, k.watch.heardAt = name, k.pool.Now
+	k.level = level
+	if level >= keep.Migration {
+		k.outbox.AllowMigration()
+	}
+	k.watch.connected(name)
 	k.dropPredecessor()
 	k.watch.ping()
 	k.pool.links.queue(k)
@@ -54,31 +67,49 @@ func (k *Link) Connected(socket LinkSocket, name uint64) {
 // that the server is rid of that link's sessions before they arrive again.
 func (k *Link) dropPredecessor() {
 	failed := k.pool.links.failed
-	if name := failed[k.key]; name != 0 && k.watch.name != 0 {
+	if name := failed[k.key]; name != 0 && k.watch.name != 0 && !k.isClosed {
 		k.socket.Write(mux.AppendDrop(nil, name))
 		k.pool.links.queue(k)
 		delete(failed, k.key)
 	}
 }
 
-// hasUnrecoverable reports whether the link carries a session that would end with it.
-func (k *Link) hasUnrecoverable() bool {
-	for _, t := range k.streams {
-		if t.session.phase == live && !t.session.isRecoverable() {
-			return true
-		}
-	}
-	return false
+func (k *Link) openStream(s *Session) *stream {
+	t := &stream{session: s}
+	t.account = mux.NewStream(k.attach(t), t)
+	k.outbox.Open(&t.account, s.address)
+	return t
 }
 
-func (k *Link) openStream(s *Session) *stream {
+func (k *Link) attach(t *stream) (id uint32) {
 	k.lastID++
-	t := &stream{link: k, session: s}
-	t.account = mux.NewStream(k.lastID, t)
-	k.streams[k.lastID] = t
-	k.outbox.Open(&t.account, s.address)
+	k.streams[k.lastID], t.link = t, k
 	k.pool.links.queue(k)
-	return t
+	return k.lastID
+}
+
+// isOutOfIDs leaves room for the streams of another link.
+func (k *Link) isOutOfIDs() bool { return k.lastID >= math.MaxInt32 }
+
+// isApart reports whether the link exists only for the sessions that it has.
+func (k *Link) isApart() bool {
+	return k.isRetired || !k.watch.isSpare && k.pool.links.open[k.key] != k
+}
+
+// orderedStreams has a fixed order, so that a simulation repeats.
+func (k *Link) orderedStreams() []*stream {
+	byID := func(a, b *stream) int { return cmp.Compare(a.account.ID(), b.account.ID()) }
+	return slices.SortedFunc(maps.Values(k.streams), byID)
+}
+
+// loseStreams tells the sessions of some streams that the server is lost.
+func (k *Link) loseStreams(why error, isLost func(*stream) bool) {
+	for _, t := range k.orderedStreams() {
+		if isLost(t) {
+			t.leave()
+			t.session.serverLost(why)
+		}
+	}
 }
 
 // Serve implements Owner. The link is always read, because each stream's window bounds what the server can send.
@@ -89,10 +120,10 @@ func (k *Link) Serve(readable bool) {
 	}
 	piece, err := k.socket.Read(ReadMax)
 	if err == nil {
-		k.watch.heardAt = k.pool.Now // Part of a TLS record counts too, though it yields no bytes yet.
+		k.watch.hear() // Part of a TLS record counts too, though it yields no bytes yet.
 	}
 	k.meter.count(len(piece), k.pool.Now)
-	for len(piece) > 0 && err == nil {
+	for len(piece) > 0 && err == nil && k.emigrants == 0 {
 		var frame *mux.Frame
 		if frame, piece, err = k.frames.Next(piece); frame != nil {
 			err = k.take(frame)
@@ -104,10 +135,11 @@ func (k *Link) Serve(readable bool) {
 }
 
 func (k *Link) take(f *mux.Frame) error {
+	k.outbox.Track(f)
 	t := k.streams[f.Stream]
 	switch {
 	case f.Stream > k.lastID, f.Kind == mux.KindOpen, f.Kind == mux.KindEnd, f.Kind == mux.KindConfirm,
-		f.Kind == mux.KindNote, f.Kind == mux.KindPing, f.Kind == mux.KindDrop:
+		f.Kind == mux.KindNote, f.Kind == mux.KindPing, f.Kind == mux.KindDrop, f.Kind == mux.KindMigrate:
 		return mux.ErrFrame
 	case f.Kind == mux.KindPong:
 		k.watch.takePong(f)
@@ -116,7 +148,10 @@ func (k *Link) take(f *mux.Frame) error {
 		if err := t.account.Receive(len(f.Bytes)); err != nil {
 			return err
 		}
+		k.usedAt = k.pool.Now
 		t.session.receive(f.Bytes)
+	case f.Kind == mux.KindResume:
+		t.resume(f)
 	case f.Kind == mux.KindCredit:
 		return k.outbox.Credit(&t.account, f.Value)
 	case f.Kind == mux.KindClose, f.Kind == mux.KindAbort:
@@ -127,7 +162,9 @@ func (k *Link) take(f *mux.Frame) error {
 		t.session.serverClosed()
 	case f.Kind == mux.KindRefuse:
 		t.forget()
-		k.retire()
+		if t.session.phase == greeting {
+			k.retire()
+		}
 		t.session.serverLost(errRetired)
 	}
 	return nil
@@ -136,7 +173,7 @@ func (k *Link) take(f *mux.Frame) error {
 // flush writes batches for as long as the socket takes them.
 func (k *Link) flush() {
 	w := k.socket
-	for w != nil && w.Unsent() == 0 && !k.isClosed {
+	for w != nil && w.Unsent() == 0 && !k.isClosed && k.emigrants == 0 {
 		batch := k.outbox.Next(math.MaxInt32)
 		if len(batch) == 0 {
 			break
@@ -148,46 +185,51 @@ func (k *Link) flush() {
 		}
 	}
 	switch {
-	case k.isRetired && len(k.streams) == 0:
+	case len(k.streams) == 0 && k.emigrants == 0 && k.isApart():
 		k.close()
 	case w != nil && !k.isClosed:
 		w.Watch(true)
 	}
 }
 
-// retire stops assigning new sessions to the link. It closes once its last stream has ended.
 func (k *Link) retire() {
 	k.isRetired = true
-	if k.pool.links.open[k.key] == k {
-		delete(k.pool.links.open, k.key)
-	}
-	k.pool.links.queue(k)
+	k.pool.links.setApart(k)
 }
 
-// Fail closes the link, and tells each of its sessions that the server is lost.
+// Fail closes the link, and tells each of its sessions that the server is lost. A failed dial costs no migrating
+// stream, which waits for a spare instead.
 func (k *Link) Fail(why error) {
 	if k.isClosed {
 		return
 	}
+	isMigrating := func(t *stream) bool { return t.account.IsRecalled() }
+	if k.socket == nil && !k.isRetired && slices.ContainsFunc(k.orderedStreams(), isMigrating) {
+		return
+	}
 	k.isRefused = IsFinal(why) || errors.Is(why, ErrNoLinks)
+	k.abort()
+	k.retire()
+	k.close()
+	k.loseStreams(why, func(*stream) bool { return true })
+}
+
+// abort makes sure that the link's undelivered requests never arrive after it is closed, and that the server is told.
+func (k *Link) abort() {
 	if k.socket != nil {
 		k.socket.DiscardOnClose()
 	}
 	if k.watch.name != 0 && !k.watch.isSpare && !k.watch.isFormer {
 		k.pool.links.failed[k.key] = k.watch.name
 	}
-	k.retire()
-	k.close()
-	for _, id := range slices.Sorted(maps.Keys(k.streams)) { // The order is fixed, so that a simulation repeats.
-		t := k.streams[id]
-		t.forget()
-		t.session.serverLost(why)
-	}
 }
 
 func (k *Link) close() {
 	if k.isClosed {
 		return
+	}
+	if k.watch.silence() >= k.pool.Timeouts.Link {
+		k.abort()
 	}
 	k.isClosed = true
 	k.cancelDial()

@@ -1,8 +1,6 @@
 package core
 
 import (
-	"math"
-
 	"valkey/frontend/mux"
 )
 
@@ -30,13 +28,16 @@ type links struct {
 // carry opens a stream to the primary for s.
 func (set *links) carry(s *Session) *stream {
 	key := linkKey{entry: s.entry, number: set.pool.shell.NextLinkNumber()}
+	if set.pool.separation.isOn() && len(set.all) < separateLinksMax {
+		return set.dial(key).openStream(s)
+	}
 	k := set.open[key]
 	if k == nil {
 		k = set.dial(key)
 		set.open[key] = k
 	}
 	t := k.openStream(s)
-	if k.lastID == math.MaxUint32 {
+	if k.isOutOfIDs() {
 		k.retire()
 	}
 	return t
@@ -53,13 +54,20 @@ func (set *links) dial(key linkKey) *Link {
 	return k
 }
 
-// adopt opens a spare link to sessions, unless another has taken its place.
+// adopt opens a spare link to new sessions, unless another has taken its place or they are kept apart.
 func (set *links) adopt(spare *Link) {
-	if set.open[spare.key] == nil && !spare.isRetired {
+	if set.open[spare.key] == nil && !spare.isRetired && !set.pool.separation.isOn() {
 		set.open[spare.key] = spare
-	} else {
-		spare.retire()
 	}
+	set.queue(spare)
+}
+
+// setApart stops assigning new sessions to k, which closes once its last stream has ended.
+func (set *links) setApart(k *Link) {
+	if set.open[k.key] == k {
+		delete(set.open, k.key)
+	}
+	set.queue(k)
 }
 
 // queue schedules the link k to be flushed at the end of this event loop iteration, so that one write carries the data

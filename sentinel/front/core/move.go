@@ -1,6 +1,7 @@
 package core
 
 import (
+	"cmp"
 	"io"
 
 	"valkey/frontend/keep"
@@ -59,6 +60,10 @@ func (s *Session) move() {
 		s.exit.lose()
 		return
 	}
+	waitsSince := s.pool.Now
+	if s.stall != nil {
+		waitsSince = cmp.Or(s.stall.waitsSince, waitsSince)
+	}
 	s.leaveServer()
 	s.phase, s.search = resting, &search{session: s, pause: DialPause, isHeld: true}
 	s.recoveryPoints.confirmAt = 0
@@ -69,7 +74,7 @@ func (s *Session) move() {
 	s.requests.rewind(&s.pool.blocks, &s.frames, s.search.recovery)
 	s.pool.shell.Count(Detached, 1)
 	if !isIdle || point.Flags.Has(keep.Caches) || s.search.isUrgent() {
-		s.search.waitsSince = s.pool.Now
+		s.search.waitsSince = waitsSince
 	}
 	// If the server gave the session up while it is still listed as the primary, the sentinels are about to name its
 	// successor.
@@ -87,6 +92,7 @@ func (s *Session) leaveServer() {
 		s.carrier.leave()
 	}
 	s.carrier, s.handOverWait = nil, nil
+	s.stall = nil
 	s.replies.held.Clear(&s.pool.blocks)
 }
 

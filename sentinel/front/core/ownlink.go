@@ -7,15 +7,13 @@ import (
 )
 
 // OwnLink connects one session to its server over a dedicated connection. It is the [carrier] for a server that does
-// not support multiplexed links.
+// not support multiplexed links. Only TCP watches it.
 type OwnLink struct {
 	// session is the session that uses this connection, or nil once it has stopped using it.
 	session *Session
 	// socket is nil until the connection is established.
 	socket LinkSocket
 	meter  progressMeter
-	// isListed is set while the link is in watcher.unacknowledged.
-	isListed bool
 }
 
 func newOwnLink(s *Session) *OwnLink {
@@ -69,10 +67,6 @@ func (o *OwnLink) advance() {
 	for p := s.pool; s.hasUnsent() && w.Unsent() == 0; {
 		p.outgoing = s.appendNext(p.outgoing[:0], ReadMax)
 		w.Write(p.outgoing)
-		if !o.isListed {
-			o.isListed = true
-			p.watcher.unacknowledged = append(p.watcher.unacknowledged, o)
-		}
 	}
 	if s.takeEnd() {
 		w.EndOutput()
@@ -80,27 +74,15 @@ func (o *OwnLink) advance() {
 	w.Watch(o.reads())
 }
 
-// askKernel ends the link if its packets get no acknowledgement. It reports whether there is nothing left to ask about.
-func (o *OwnLink) askKernel() (isDone bool) {
-	s := o.session
-	if s == nil {
-		return true
-	}
-	silence, isPending := o.socket.Unacknowledged()
-	if silence >= s.pool.Timeouts.Unreachable {
-		s.pool.shell.Count(DeadLinks, 1)
-		o.socket.DiscardOnClose()
-		s.serverLost(errUnreachable)
-	}
-	o.isListed = isPending
-	return !isPending
-}
-
 func (o *OwnLink) leave() {
 	o.session = nil
-	if o.socket != nil {
-		o.socket.Close()
+	if o.socket == nil {
+		return
 	}
+	if silence, _ := o.socket.Unacknowledged(); silence > 0 {
+		o.socket.DiscardOnClose()
+	}
+	o.socket.Close()
 }
 
 func (o *OwnLink) release(keep.RecoveryToken) {}

@@ -24,10 +24,11 @@ type Pool struct {
 	noPrimary error
 
 	// sessions lists those whose client's socket is open, each at its index.
-	sessions []*Session
-	links    links
-	watcher  watcher
-	mover    mover
+	sessions   []*Session
+	links      links
+	watcher    watcher
+	mover      mover
+	separation separation
 
 	// timed lists the sessions that have a pending deadline; see Session.tick.
 	timed   []*Session
@@ -51,6 +52,7 @@ func NewPool(shell Shell, name string) *Pool {
 	p := &Pool{shell: shell, name: name}
 	p.links = links{pool: p, open: map[linkKey]*Link{}, failed: map[linkKey]uint64{}}
 	p.watcher.pool, p.mover.pool = p, p
+	p.separation.pool = p
 	return p
 }
 
@@ -83,6 +85,7 @@ func (p *Pool) Reroute(noPrimary error) {
 		k.retire()
 	}
 	clear(p.links.failed)
+	p.separation.until = 0
 	p.watcher.lookAt = p.Now
 	for _, s := range slices.Clone(p.sessions) {
 		if s.phase != closed {

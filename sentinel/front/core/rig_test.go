@@ -52,6 +52,7 @@ type rig struct {
 	own        *OwnLink
 	server     *socket
 	lacksLinks bool
+	level      keep.LinkLevel
 
 	metrics   [MetricCount]int64
 	abandoned error
@@ -61,6 +62,7 @@ type rig struct {
 func (r *rig) TakesLinks() bool                           { return !r.lacksLinks }
 func (r *rig) NextLinkNumber() uint32                     { return 0 }
 func (r *rig) DialOwn(o *OwnLink, _ Entry)                { r.own = o }
+func (r *rig) Separated()                                 {}
 func (r *rig) DoubtSupport()                              {}
 func (r *rig) Count(m Metric, delta int64)                { r.metrics[m] += delta }
 func (r *rig) Refusal(_ netip.AddrPort, why error) []byte { return []byte(why.Error()) }
@@ -72,7 +74,7 @@ func (r *rig) DialLink(k *Link, _ Entry, _ uint32) func() {
 }
 
 func newRig(t *testing.T) *rig {
-	r := &rig{t: t}
+	r := &rig{t: t, level: keep.Migration}
 	r.Pool = NewPool(r, "m")
 	r.Now = time.Hour
 	settings := timers.Settings{DownAfter: 30 * time.Second, RecoverWithin: 1500 * time.Millisecond}
@@ -83,7 +85,10 @@ func newRig(t *testing.T) *rig {
 
 // liveRig returns a rig whose session a server has accepted with the given progress report.
 func liveRig(t *testing.T, progress string) *rig {
-	r := newRig(t)
+	return newRig(t).accept(progress)
+}
+
+func (r *rig) accept(progress string) *rig {
 	r.connect()
 	r.answer(keep.OK + frame(keep.KindState, "state") + progress)
 	r.server.out = nil
@@ -106,7 +111,7 @@ func recoveryPoint(primaryTerm, taken uint64) string {
 
 func (r *rig) connect() {
 	r.server = new(socket)
-	r.link.Connected(r.server, 1)
+	r.link.Connected(r.server, r.level, 1)
 	r.EndTurn()
 }
 

@@ -11,7 +11,7 @@ import (
 // search is the state of a session that is looking for a server: its first, or the next.
 type search struct {
 	session *Session
-	// waitsSince is when the client began to wait for a server; the timeout (see wait) counts from then. It is 0
+	// waitsSince is when the client began to wait for a server; the timeout (see limit) counts from then. It is 0
 	// for an idle session, which has no timeout until its client sends a request.
 	waitsSince time.Duration
 	// due is when a resting session retries, or when the current handshake times out.
@@ -41,6 +41,18 @@ func (q *search) wait() time.Duration {
 		return q.session.pool.Timeouts.ProtectedWait
 	}
 	return q.session.pool.Timeouts.Wait
+}
+
+// limit is wait, unless the next primary may have something for the client that would be lost with its connection: the
+// outcome of a request, or messages. A client with a cache must not go without invalidations for that long.
+func (q *search) limit() time.Duration {
+	s := q.session
+	flags := s.frames.Progress.Flags
+	isOwed := q.recovery != nil && (s.requests.doubtful > 0 || flags.Has(keep.Waits|keep.Listens))
+	if isOwed && !flags.Has(keep.Caches) && !s.requests.ended {
+		return s.pool.Timeouts.OutcomeWait
+	}
+	return q.wait()
 }
 
 // restart begins again with another primary.
@@ -156,7 +168,7 @@ func (q *search) arrive(replies []byte) {
 	s, p := q.session, q.session.pool
 	p.mover.trouble = nil
 	s.release(s.frames.Token)
-	if q.isHeld && (s.requests.ended && !s.requests.isDismissed || s.client.HasHungUp()) {
+	if q.isHeld && s.clientHasLeft() {
 		s.exit.finish()
 		return
 	}
@@ -230,8 +242,8 @@ func (q *search) tick() {
 	trouble := cmp.Or(q.trouble, p.mover.trouble)
 	switch {
 	case s.search == nil:
-	case trouble != nil && q.waitsSince != 0 && p.Now-q.waitsSince >= q.wait():
-		s.exit.abandon(ErrNoPrimary(p.name, q.wait(), trouble.Error()))
+	case trouble != nil && q.waitsSince != 0 && p.Now-q.waitsSince >= q.limit():
+		s.exit.abandon(ErrNoPrimary(p.name, q.limit(), trouble.Error()))
 	case s.phase == resting && p.Now >= q.due:
 		q.seek()
 	}

@@ -34,6 +34,8 @@ type Session struct {
 	search *search
 	// handOverWait is nil unless the session is live and waiting for a former primary to hand it over.
 	handOverWait *handOverWait
+	// stall is nil unless the session is live and its carrier takes nothing.
+	stall *stall
 
 	phase phase
 	// paused is set while the client is not read because the request buffer is full.
@@ -92,17 +94,25 @@ func (s *Session) Serve(readable bool) {
 		s.readClient()
 	default:
 		s.paused = true
-		if s.phase != live || s.handOverWait != nil {
+		if !s.forwards() {
 			s.client.WidenWindow()
 		}
 	}
 	s.advance()
 }
 
+// forwards reports whether requests go to a server as they come.
+func (s *Session) forwards() bool { return s.phase == live && s.handOverWait == nil && s.stall == nil }
+
+// clientHasLeft reports whether the client has ended its input, even behind unread requests.
+func (s *Session) clientHasLeft() bool {
+	return s.requests.ended && !s.requests.isDismissed || s.client.HasHungUp()
+}
+
 // wantsInput reports whether to read from the client. Not reading applies backpressure, as a busy server would.
 func (s *Session) wantsInput() bool {
 	limit := aheadMax
-	if s.loggedIn && (s.search != nil || s.handOverWait != nil) && s.pool.readAhead <= readAheadMax {
+	if s.loggedIn && !s.forwards() && s.pool.readAhead <= readAheadMax {
 		limit = DetachedAheadMax
 	}
 	return s.phase == closing || s.requests.Unread() < limit || s.handOverWait.mustHoldRequests()
@@ -134,7 +144,7 @@ func (s *Session) hasUnsent() bool {
 	if s.phase == greeting {
 		return len(s.search.unsent) > 0
 	}
-	return s.requests.sendable() > 0 && s.handOverWait == nil
+	return s.requests.sendable() > 0 && s.forwards()
 }
 
 // appendNext appends up to limit bytes for the server, and counts them as sent.
@@ -163,8 +173,7 @@ func (s *Session) carriedMax() int {
 // takeEnd reports whether to tell the server now that the client's input has ended. It returns true once per server,
 // after the last request has been sent.
 func (s *Session) takeEnd() bool {
-	due := s.requests.ended && !s.requests.endIsSent && s.phase == live && s.handOverWait == nil &&
-		s.requests.Unread() == 0
+	due := s.requests.ended && !s.requests.endIsSent && s.forwards() && s.requests.Unread() == 0
 	s.requests.endIsSent = s.requests.endIsSent || due
 	return due
 }
@@ -265,11 +274,13 @@ func (s *Session) tick() bool {
 		s.search.tick()
 	case s.handOverWait != nil:
 		s.handOverWait.tick()
+	case s.stall != nil:
+		s.stall.tick()
 	}
 	if s.exit.leavesAt != 0 && s.phase < closing {
 		s.pool.drain.tick(s)
 	}
 	s.advance()
-	return s.search != nil || s.handOverWait != nil || s.exit.closesAt != 0 || s.exit.leavesAt != 0 ||
-		s.recoveryPoints.confirmAt != 0
+	return s.search != nil || s.handOverWait != nil || s.stall != nil || s.exit.closesAt != 0 ||
+		s.exit.leavesAt != 0 || s.recoveryPoints.confirmAt != 0
 }

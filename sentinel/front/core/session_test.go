@@ -97,22 +97,6 @@ func TestSilentFormerPrimaryIsNotAwaited(t *testing.T) {
 	}
 }
 
-func TestSessionWithoutARecoveryPointWaitsForTCPToRepeat(t *testing.T) {
-	const outage, step = 3 * time.Second, 100 * time.Millisecond
-	r := liveRig(t, progressFrame(0, keep.Idle))
-	r.request("a")
-	r.pass(outage)
-	r.connect()
-	waited := time.Duration(0)
-	for ; !r.client.hasEnded && waited < 2*outage; waited += step {
-		r.send(mux.KindPong, 0, nil)
-		r.pass(step)
-	}
-	if waited < outage || waited > outage+2*step {
-		t.Errorf("the link is given up %v after the spare's first answer", waited)
-	}
-}
-
 func TestLinkThatNeverConnectsIsReplaced(t *testing.T) {
 	r := newRig(t)
 	first := r.link
@@ -122,30 +106,6 @@ func TestLinkThatNeverConnectsIsReplaced(t *testing.T) {
 	r.answer(keep.OK + recoveryPoint(1, 0))
 	if !first.isClosed || r.metrics[Sessions] != 1 {
 		t.Errorf("the metrics are %v", r.metrics)
-	}
-}
-
-func TestKernelAloneJudgesServersWithoutPings(t *testing.T) {
-	for _, lacksLinks := range []bool{false, true} {
-		r := newRig(t)
-		r.server, r.lacksLinks = new(socket), lacksLinks
-		if lacksLinks {
-			r.link.Fail(ErrNoLinks)
-			r.own.Connected(r.server)
-		} else {
-			r.link.Connected(r.server, 0)
-		}
-		r.EndTurn()
-		sent := len(r.server.out)
-		r.pass(10 * time.Second)
-		if r.server.hasEnded || len(r.server.out) > sent || r.metrics[SilentLinks] > 0 {
-			t.Errorf("own link %v: a quiet server is pinged or given up", lacksLinks)
-		}
-		r.server.unacknowledged = r.Timeouts.Unreachable
-		r.pass(r.Timeouts.pingPeriod())
-		if !r.server.hasEnded || r.metrics[DeadLinks] != 1 {
-			t.Errorf("own link %v: an unreachable server is kept", lacksLinks)
-		}
 	}
 }
 
@@ -178,6 +138,7 @@ func TestForwardingAllocatesNothing(t *testing.T) {
 	r := liveRig(t, recoveryPoint(1, 0))
 	point := keep.Progress{Flags: keep.CrashProtected}
 	var reply []byte
+	ack := []byte("V\x00\x00\x00\x00\x00\x00\x00\x01")
 	allocations := testing.AllocsPerRun(1000, func() {
 		r.client.out, r.server.out = r.client.out[:0], r.server.out[:0]
 		r.Now += r.Timeouts.pingPeriod()
@@ -185,6 +146,8 @@ func TestForwardingAllocatesNothing(t *testing.T) {
 		point.Taken++
 		reply = point.Append(keep.AppendFrame(reply[:0], keep.KindData, []byte("A")))
 		r.send(mux.KindData, 1, reply)
+		r.server.in = ack
+		r.link.Serve(true)
 	})
 	r.expect("A", "a")
 	if allocations > 0 {

@@ -24,6 +24,8 @@ type Shell interface {
 	Refusal(client netip.AddrPort, why error) []byte
 	// Abandoned records why a session cannot continue.
 	Abandoned(client netip.AddrPort, why error)
+	// Separated records that sessions stop sharing links, because those keep failing while small packets pass.
+	Separated()
 }
 
 // Socket is a connection that never blocks.

@@ -12,6 +12,10 @@ type stream struct {
 	account mux.Stream
 	link    *Link
 	session *Session
+	// home is zero until the stream migrates.
+	home mux.Home
+	// formerLinks are those on which the server may still have a migrating stream.
+	formerLinks []*Link
 }
 
 // AppendNext implements mux.Source.
@@ -22,6 +26,12 @@ func (t *stream) Served() { t.session.advance() }
 
 func (t *stream) advance() {
 	s, k := t.session, t.link
+	if s.stall != nil {
+		if t.account.IsRecalled() || k.watch.isUnreachable() {
+			return
+		}
+		s.stall = nil
+	}
 	hasNews := k.outbox.Replenish(&t.account, s.replies.backlog(), s.replies.window())
 	sends := s.hasUnsent() && !t.account.Stalled()
 	if s.phase == live && s.recoveryPoints.confirm(&s.frames.Progress, s.pool.Now, sends || hasNews) {
@@ -54,6 +64,7 @@ func (t *stream) leave() {
 // forget removes the stream from its link, without telling the server.
 func (t *stream) forget() {
 	t.account.Forget()
+	t.releaseFormerLinks()
 	delete(t.link.streams, t.account.ID())
 	t.link.pool.links.queue(t.link)
 }

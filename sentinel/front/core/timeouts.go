@@ -13,12 +13,14 @@ type Timeouts struct {
 	Wait time.Duration
 	// ProtectedWait replaces Wait for a session that can survive a crash.
 	ProtectedWait time.Duration
+	// OutcomeWait replaces both for a session whose request may have run.
+	OutcomeWait time.Duration
 	// Retry is the longest pause between two attempts to reach the primary for a waiting client.
 	Retry time.Duration
 
 	// Link is how long a link may be silent while its server answers another.
 	Link time.Duration
-	// Unreachable is how long a connection to a server may get no acknowledgement from TCP.
+	// Unreachable is how long a connection to a server may get no acknowledgement from TCP before it is sent nothing more.
 	Unreachable time.Duration
 	// HandOverWait is the silence of a former primary after which no session waits for a hand-over. 0 means never.
 	HandOverWait time.Duration
@@ -46,6 +48,10 @@ func (f Fleet) Timeouts(wait time.Duration, isSet bool) Timeouts {
 		t.Wait, t.ProtectedWait = f.Wait(), f.Wait()
 	case f.IsStrict:
 		t.ProtectedWait = max(wait, t.BusyFailover)
+	}
+	t.OutcomeWait = t.ProtectedWait
+	if !isSet {
+		t.OutcomeWait = max(t.OutcomeWait, outageMax)
 	}
 	link := timers.Link(cmp.Or(f.Silence(), wait))
 	// Most of the wait is left for a client that connects just as a link dies.

@@ -5,12 +5,13 @@ import (
 	"slices"
 	"time"
 
+	"valkey/frontend/keep"
 	"valkey/frontend/mux"
 )
 
-// watch finds out whether a link is dead. Silence alone does not show that, since a busy server is silent too. So a
-// silent link gets a spare: a new link to the same event loop of the server. A loop that answers the spare would have
-// answered the link too, and then the spare takes its place.
+// watch finds out whether a link is dead. Silence alone does not show that, since a busy server is silent too, and so
+// is a network that will return. So a silent link gets a spare: a new link to the same event loop of the server. A loop
+// that answers the spare would have answered the link too, and only then does the spare take its place.
 type watch struct {
 	link *Link
 	// name is the link's mux.Ping.Name. It is 0 until the link is connected, and if its server knows no pings.
@@ -20,24 +21,54 @@ type watch struct {
 	// unheard is how long the server had received nothing, according to its last pong.
 	unheard     time.Duration
 	firstPongAt time.Duration
+	// lostAt is since when TCP has had no acknowledgement. It is 0 until that has lasted for Timeouts.Unreachable.
+	lostAt time.Duration
 
 	spare *Link
+	// answeredAt is since when spares have been answered in this silence, or 0.
+	answeredAt time.Duration
+	// hasOutage is set once a spare has gone unanswered in this silence.
+	hasOutage bool
 	// isSpare is set while the link is another's spare.
 	isSpare bool
 	// isFormer is set once the link's server is no longer the primary.
 	isFormer bool
-	// isUnreachable is set if the link has ended because TCP got no acknowledgement.
-	isUnreachable bool
+	// isReplaced is set once the link's streams have begun to migrate.
+	isReplaced bool
 	// outlivesLink is set if the link has ended in silence. The watch goes on until the primary answers a spare, so that
 	// the metrics show the silence for as long as it lasts, with or without clients.
 	outlivesLink bool
 }
 
+func (w *watch) connected(name uint64) {
+	w.heardAt = w.link.pool.Now
+	if w.link.level >= keep.Pings {
+		w.name = name
+	} else {
+		w.firstPongAt = w.heardAt // The answer to the greeting is the only one that will come.
+	}
+}
+
 func (w *watch) ping() {
-	if k := w.link; w.name != 0 && !k.isClosed && k.socket.Unsent() == 0 {
-		t := &k.pool.Timeouts
-		k.outbox.Ping(mux.Ping{Name: w.name, Period: t.pingPeriod(), Unreachable: t.Unreachable})
-		k.pool.links.queue(k)
+	k, t := w.link, &w.link.pool.Timeouts
+	if w.name == 0 || k.isClosed || k.socket.Unsent() > 0 || w.isUnreachable() {
+		return
+	}
+	ping := mux.Ping{Name: w.name, Period: t.pingPeriod(), Unreachable: t.Unreachable}
+	if k.level < keep.Migration { // That server would end the link.
+		ping.Unreachable = outageMax
+	}
+	if k.pool.Now-k.usedAt >= trimAfter {
+		k.outbox.Trim()
+	}
+	k.outbox.Ping(ping)
+	k.pool.links.queue(k)
+}
+
+func (w *watch) hear() {
+	w.heardAt = w.link.pool.Now
+	if w.isUnreachable() {
+		w.askKernel()
 	}
 }
 
@@ -49,11 +80,13 @@ func (w *watch) takePong(f *mux.Frame) {
 // silence returns for how long one direction of the link has carried nothing, although it should have.
 func (w *watch) silence() time.Duration {
 	k := w.link
-	if lacksPings := k.socket != nil && w.name == 0; lacksPings && !w.isUnreachable {
-		return 0
+	unacknowledged := k.pool.Now - cmp.Or(w.lostAt, k.pool.Now)
+	if lacksPings := k.socket != nil && w.name == 0; lacksPings {
+		return unacknowledged
 	}
 	// The server could hear nothing while this front port was stalled.
-	return k.pool.Now - w.heardAt + max(w.unheard-k.pool.watcher.stall, 0)
+	unheard := max(w.unheard-k.pool.watcher.stall, 0)
+	return max(k.pool.Now-w.heardAt+unheard, unacknowledged)
 }
 
 // isSuspect reports whether the link needs a spare.
@@ -61,27 +94,41 @@ func (w *watch) isSuspect() bool {
 	return !w.isSpare && !w.isFormer && w.silence() >= w.link.pool.Timeouts.suspicion()
 }
 
+func (w *watch) isUnreachable() bool { return w.lostAt != 0 }
+
+func (w *watch) isHealthy() bool { return w.firstPongAt != 0 && !w.link.isClosed && !w.isSuspect() }
+
 // isOver reports whether there is nothing left to watch.
-func (w *watch) isOver() bool { return w.link.isClosed && (!w.outlivesLink || w.isFormer) }
+func (w *watch) isOver() bool {
+	return w.isReplaced || w.link.isClosed && (!w.outlivesLink || w.isFormer)
+}
 
 // linkHasEnded decides whether the watch goes on. One is enough for all the dials that fail in an outage.
 func (w *watch) linkHasEnded() {
+	if !w.isSuspect() {
+		return
+	}
 	isWatched := slices.ContainsFunc(w.link.pool.links.all, func(k *Link) bool { return k.watch.outlivesLink })
-	w.outlivesLink = w.isSuspect() && (w.isUnreachable || !isWatched)
+	w.outlivesLink = w.isUnreachable() || !isWatched
 }
 
-// askKernel ends the link if its packets get no acknowledgement. That needs no spare, since the kernel of a busy server
-// acknowledges.
+// askKernel stalls the link's sessions if its packets get no acknowledgement. That needs no spare, since the kernel of
+// a busy server acknowledges. Sessions that have nothing to lose look for another link.
 func (w *watch) askKernel() {
 	k := w.link
 	if k.socket == nil || k.isClosed {
 		return
 	}
-	if silence, _ := k.socket.Unacknowledged(); silence >= k.pool.Timeouts.Unreachable {
-		w.isUnreachable, w.heardAt = true, k.pool.Now-max(silence, w.silence())
-		w.unheard = 0
-		k.pool.shell.Count(DeadLinks, 1)
-		k.Fail(errUnreachable)
+	switch silence, _ := k.socket.Unacknowledged(); {
+	case silence < k.pool.Timeouts.Unreachable:
+		w.lostAt = 0
+	case !w.isUnreachable():
+		w.lostAt = max(k.pool.Now-silence, 1)
+		k.pool.links.setApart(k)
+		k.loseStreams(errUnreachable, func(t *stream) bool { return t.session.phase == greeting })
+		for _, t := range k.orderedStreams() {
+			t.session.beginStall()
+		}
 	}
 }
 
@@ -90,20 +137,30 @@ func (w *watch) judge() {
 	switch k := w.link; {
 	case w.isOver() || !w.isSuspect():
 		w.outlivesLink = false
+		w.answeredAt, w.hasOutage = 0, false
 		w.discardSpare()
 	case w.spare == nil || w.spareHasFailed():
-		w.discardSpare()
-		w.spare = k.pool.links.dial(k.key)
-		w.spare.watch.isSpare = true
+		w.dialSpare()
 	case k.isClosed && w.spare.isRefused: // A refusal ends the silence too.
 		w.outlivesLink = false
 	case w.spare.socket == nil || w.spare.isClosed:
 	case k.socket == nil || k.isClosed: // No session has anything to lose.
-		w.promoteSpare()
-	case w.isProvenDead():
-		k.pool.shell.Count(DeadLinks, 1)
-		w.promoteSpare()
+		w.promoteSpare(1)
+	case w.spare.watch.firstPongAt != 0:
+		w.answeredAt = cmp.Or(w.answeredAt, w.spare.watch.firstPongAt)
+		if w.isProvenDead() && !w.awaitsRepetition() {
+			w.giveUp()
+		}
 	}
+}
+
+func (w *watch) dialSpare() {
+	if w.spare != nil && w.spare.watch.firstPongAt == 0 {
+		w.answeredAt, w.hasOutage = 0, true
+	}
+	w.discardSpare()
+	w.spare = w.link.pool.links.dial(w.link.key)
+	w.spare.watch.isSpare = true
 }
 
 // spareHasFailed reports whether it is time for another spare. Those that get no answer become rarer, since they pile
@@ -120,27 +177,55 @@ func (w *watch) spareHasFailed() bool {
 // isProvenDead reports whether the server has kept answering the spare while the link stayed silent. One answer is not
 // enough: the link's own may be just behind it.
 func (w *watch) isProvenDead() bool {
-	p, spare := w.link.pool, &w.spare.watch
-	if spare.firstPongAt == 0 || w.silence() < p.Timeouts.Link {
-		return false
+	k, t := w.link, &w.link.pool.Timeouts
+	patience := t.Link
+	if len(k.streams) == 1 { // Its own packet may be the cause, which would stop the next link too.
+		patience <<= min(max(k.strikes.before(k.pool.Now-w.silence())-strikesToSeparate, 0), backOffMax)
 	}
-	needed := p.Timeouts.pingPeriod() / 2
-	// After a short outage of the network, TCP may take as long again to repeat a packet. That is worth waiting for if a
-	// session would end with the link.
-	if w.link.hasUnrecoverable() {
-		outage := w.silence() - (p.Now - spare.firstPongAt)
-		needed = max(needed, outage)
-	}
-	return spare.heardAt-spare.firstPongAt >= min(needed, spareWaitMax)
+	return w.silence() >= patience && (w.name == 0 || w.spare.watch.heardAt-w.answeredAt >= t.pingPeriod()/2)
 }
 
-func (w *watch) promoteSpare() {
+// awaitsRepetition reports whether a link whose streams cannot migrate is still worth keeping. After an outage, TCP may
+// take as long again to repeat a packet. The sessions that can do without the link do not wait for that.
+func (w *watch) awaitsRepetition() bool {
+	k := w.link
+	outage := w.silence() - (k.pool.Now - w.answeredAt)
+	pause := min(outage, repeatPauseMax) * 5 / 4 // The kernel's long timers are coarse.
+	if k.level >= keep.Migration || k.pool.Now-w.answeredAt >= pause {
+		return false
+	}
+	needsLink := func(t *stream) bool {
+		s := t.session // The server has a subscriber's messages only for a short time, unless they wait on this link.
+		return s.phase == live && (!s.isRecoverable() || w.hasOutage && s.frames.Progress.Flags.Has(keep.Listens))
+	}
+	if !slices.ContainsFunc(k.orderedStreams(), needsLink) {
+		return false
+	}
+	if w.hasOutage {
+		k.pool.links.setApart(k)
+		k.loseStreams(errReplaced, func(t *stream) bool { return !needsLink(t) })
+	}
+	return true
+}
+
+func (w *watch) giveUp() {
+	p := w.link.pool
+	p.shell.Count(DeadLinks, 1)
+	if !w.hasOutage && p.separation.strike(w.link) {
+		w.promoteSpare(splitMax)
+	} else {
+		w.promoteSpare(1)
+	}
+}
+
+// promoteSpare replaces the link with so many, of which the spare is the first.
+func (w *watch) promoteSpare(ways int) {
 	k, spare := w.link, w.spare
 	w.spare, spare.watch.isSpare = nil, false
-	k.retire()
+	spare.strikes = k.strikes
+	k.pool.links.setApart(k)
 	k.pool.links.adopt(spare)
-	k.Fail(errReplaced)
-	spare.dropPredecessor()
+	k.replace(spare, ways)
 	w.outlivesLink = false
 }
 

@@ -8,8 +8,6 @@ import (
 // watcher runs the watches of a pool's links, and sums them up in the metrics.
 type watcher struct {
 	pool *Pool
-	// unacknowledged lists the own links that may have sent bytes which TCP has yet to acknowledge.
-	unacknowledged []*OwnLink
 
 	pingedAt time.Duration
 	// lookAt is when the watches run next, unless a ping is due before.
@@ -23,7 +21,7 @@ type watcher struct {
 
 // due returns when run has something to do.
 func (r *watcher) due() time.Duration {
-	if len(r.pool.links.all)+len(r.unacknowledged) == 0 {
+	if len(r.pool.links.all) == 0 {
 		return r.pool.Now + time.Hour
 	}
 	return min(r.lookAt, r.pingedAt+r.pool.Timeouts.pingPeriod())
@@ -39,6 +37,7 @@ func (r *watcher) run() {
 	}
 	for _, k := range p.links.all {
 		k.watch.judge()
+		p.separation.rejoin(k)
 	}
 	p.links.all = slices.DeleteFunc(p.links.all, func(k *Link) bool { return k.watch.isOver() })
 	r.lookAt = p.Now + p.Timeouts.suspicion()
@@ -60,7 +59,6 @@ func (r *watcher) ping() {
 		k.watch.askKernel()
 		k.watch.ping()
 	}
-	r.unacknowledged = slices.DeleteFunc(r.unacknowledged, (*OwnLink).askKernel)
 }
 
 func (r *watcher) report() {
@@ -72,7 +70,8 @@ func (r *watcher) report() {
 			continue
 		}
 		silent++
-		if w.silence() >= p.Timeouts.BusyFailover || w.isUnreachable && w.silence() >= p.Timeouts.Failover {
+		isLong := w.silence() >= p.Timeouts.BusyFailover || w.isUnreachable() && w.silence() >= p.Timeouts.Failover
+		if isLong && w.answeredAt == 0 {
 			cutOff++
 		}
 	}

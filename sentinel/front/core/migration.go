@@ -1,0 +1,83 @@
+package core
+
+import (
+	"valkey/frontend/keep"
+	"valkey/frontend/mux"
+)
+
+// This file is the front port's part in the migration of streams (package mux).
+
+// replace gives k up for successor, which is connected to the same event loop of the server. The streams migrate, and
+// are spread over at most so many links. A session whose stream cannot migrate has lost its server.
+func (k *Link) replace(successor *Link, ways int) {
+	var migrants []*stream
+	var accounts []*mux.Stream
+	for _, t := range k.orderedStreams() {
+		if t.mayMigrate() && successor.level >= keep.Migration {
+			migrants, accounts = append(migrants, t), append(accounts, &t.account)
+		}
+	}
+	k.retire()
+	if len(migrants) == 0 {
+		k.Fail(errReplaced)
+		successor.dropPredecessor()
+		return
+	}
+	k.outbox.Recall(accounts)
+	k.emigrants, k.watch.isReplaced = len(migrants), true
+	targets := []*Link{successor}
+	for len(targets) < min(ways, len(migrants)) {
+		targets = append(targets, k.pool.links.dial(k.key))
+	}
+	for i, t := range migrants {
+		t.migrate(targets[i%len(targets)])
+	}
+	k.loseStreams(errReplaced, func(*stream) bool { return true })
+	if k.socket == nil {
+		k.close()
+	}
+}
+
+// mayMigrate reports false for a client that has left, so that its requests do not run late. A handshake is simply
+// repeated.
+func (t *stream) mayMigrate() bool {
+	s := t.session
+	isAllowed := t.link.level >= keep.Migration || t.account.IsRecalled()
+	return isAllowed && s.phase == live && !s.requests.endIsSent && !s.clientHasLeft()
+}
+
+func (t *stream) migrate(to *Link) {
+	from := t.link
+	if t.home == (mux.Home{}) {
+		t.home = mux.Home{Link: from.watch.name, ID: t.account.ID()}
+	}
+	delete(from.streams, t.account.ID())
+	t.formerLinks = append(t.formerLinks, from)
+	to.outbox.Migrate(&t.account, to.attach(t), t.home)
+	t.session.beginStall()
+}
+
+// resume completes a migration, to which the server has agreed with f.
+func (t *stream) resume(f *mux.Frame) {
+	s, k := t.session, t.link
+	t.releaseFormerLinks()
+	k.outbox.AskToResume(&t.account)
+	if !k.outbox.Resume(&t.account, f) {
+		s.serverLost(errReplaced)
+		return
+	}
+	k.outbox.Confirm(&t.account, s.recoveryPoints.confirmed.recoveryPoints) // The last one may have been lost.
+	s.advance()
+}
+
+// releaseFormerLinks ends each of them, at both ends, unless the server may still have another migrating stream there.
+func (t *stream) releaseFormerLinks() {
+	for _, k := range t.formerLinks {
+		k.emigrants--
+		if k.emigrants == 0 {
+			k.Fail(errReplaced)
+			t.link.dropPredecessor()
+		}
+	}
+	t.formerLinks = nil
+}

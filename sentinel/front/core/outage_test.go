@@ -1,0 +1,159 @@
+package core
+
+import (
+	"errors"
+	"net/netip"
+	"strings"
+	"testing"
+	"time"
+
+	"valkey/frontend/keep"
+	"valkey/frontend/mux"
+)
+
+// cut lets TCP get no acknowledgement on the present link, until the pool has noticed.
+func (r *rig) cut() {
+	r.server.unacknowledged = r.Timeouts.Unreachable
+	r.pass(r.Timeouts.pingPeriod())
+}
+
+// expectEndAfter checks when the client is closed. A limit of 0 means not before TCP would give up.
+func (r *rig) expectEndAfter(limit time.Duration) {
+	r.t.Helper()
+	began := r.Now
+	for !r.client.hasEnded && r.Now-began < outageMax+time.Minute {
+		r.pass(time.Second)
+	}
+	if took := r.Now - began; r.client.hasEnded != (limit > 0) || limit > 0 && (took-limit).Abs() > time.Second {
+		r.t.Errorf("after %v the client is closed: %v; want the limit %v", took, r.client.hasEnded, limit)
+	}
+}
+
+func TestHowLongASessionWaits(t *testing.T) {
+	const wait, option = 45 * time.Second, 7 * time.Second
+	for name, c := range map[string]struct {
+		flags             keep.Flags
+		before, meanwhile string
+		isSet             bool
+		// stalled is the limit on an unreachable link, and detached that without a server.
+		stalled, detached time.Duration
+	}{
+		"idle":                     {flags: keep.Idle},
+		"may have run":             {flags: keep.Idle, before: "a", stalled: outageMax, detached: outageMax},
+		"blocked":                  {flags: keep.Waits, stalled: outageMax, detached: outageMax},
+		"subscriber":               {flags: keep.Listens, detached: outageMax},
+		"subscriber that sends":    {flags: keep.Listens, meanwhile: "a", stalled: outageMax, detached: outageMax},
+		"has not run":              {flags: keep.Idle, meanwhile: "a", stalled: wait, detached: wait},
+		"cache":                    {flags: keep.Idle | keep.Caches, stalled: wait, detached: wait},
+		"may have run, option set": {flags: keep.Idle, before: "a", isSet: true, stalled: option, detached: option},
+	} {
+		t.Run(name, func(t *testing.T) {
+			try := func(fault func(*rig), limit time.Duration) {
+				r := liveRig(t, progressFrame(0, c.flags|keep.CrashProtected))
+				if c.isSet {
+					r.Timeouts = Fleet{}.Timeouts(option, true)
+				}
+				r.request(c.before)
+				fault(r)
+				r.request(c.meanwhile)
+				r.expectEndAfter(limit)
+				r.expect("", c.before)
+			}
+			try((*rig).cut, c.stalled)
+			try(func(r *rig) { r.Reroute(errors.New("no quorum")); r.pass(silentAfter) }, c.detached)
+		})
+	}
+}
+
+func TestLinkThatReturnsGetsTheHeldRequestsOfThoseWhoStillWait(t *testing.T) {
+	for hasLeft, want := range map[bool]string{false: "ab", true: "a"} {
+		r := liveRig(t, progressFrame(0, keep.Idle))
+		first := r.link
+		r.request("a")
+		r.cut()
+		r.request("b")
+		r.session.requests.ended = hasLeft
+		r.pass(3 * time.Minute)
+		r.link, r.server.unacknowledged = first, 0
+		if !first.isClosed {
+			r.send(mux.KindPong, 0, nil)
+		}
+		r.pass(sweepEvery)
+		r.expect("", want)
+	}
+}
+
+func TestNewClientIsTurnedAwayInTimeDuringAnOutage(t *testing.T) {
+	r := liveRig(t, recoveryPoint(1, 0))
+	var client socket
+	r.Admit(&client, netip.AddrPort{}, Entry{}, 0)
+	r.cut()
+	r.pass(r.Timeouts.Wait + time.Second)
+	if !strings.HasPrefix(string(client.out), "MASTERDOWN") || r.client.hasEnded {
+		t.Errorf("the new client gets %q, and the old one is closed: %v", client.out, r.client.hasEnded)
+	}
+}
+
+func TestIdleSessionOfAnUnreachablePrimaryFollowsAFailover(t *testing.T) {
+	r := liveRig(t, progressFrame(0, keep.Idle))
+	r.Timeouts.HandOverWait = 0
+	r.cut()
+	r.request("a")
+	r.Reroute(nil)
+	if r.session.phase != greeting {
+		t.Errorf("the phase is %d", r.session.phase)
+	}
+}
+
+func TestSessionThatCannotMigrateWaitsForTCPToRepeat(t *testing.T) {
+	const outage, step = 30 * time.Second, 100 * time.Millisecond
+	for _, level := range []keep.LinkLevel{keep.Plain, keep.Pings} {
+		r := newRig(t)
+		r.level = level
+		r.accept(progressFrame(0, keep.Idle)).request("a")
+		r.cut()
+		r.pass(outage)
+		waited := time.Duration(0)
+		for ; !r.client.hasEnded && waited < 3*outage; waited += step {
+			if r.link.socket == nil {
+				r.connect()
+			}
+			if level == keep.Pings {
+				r.send(mux.KindPong, 0, nil)
+			}
+			r.pass(step)
+		}
+		if waited < outage || waited > outage*3/2 {
+			t.Errorf("level %d: the link is given up %v after the spare's first answer", level, waited)
+		}
+	}
+}
+
+func TestQuietServerWithoutPingsIsLeftAlone(t *testing.T) {
+	r := newRig(t)
+	r.level = keep.Plain
+	r.accept(progressFrame(0, keep.Idle)).pass(time.Minute)
+	if r.server.hasEnded || len(r.server.out) > 0 || r.metrics[SilentLinks] > 0 {
+		t.Error("it is pinged or given up")
+	}
+}
+
+func TestFailedDialCostsNoMigratingSession(t *testing.T) {
+	r := liveRig(t, progressFrame(0, keep.Idle))
+	r.request("a")
+	first := r.link
+	next := r.links.dial(first.key)
+	next.level = keep.Migration
+	first.replace(next, 1)
+	next.Fail(errors.New("i/o timeout"))
+	r.pass(r.Timeouts.Link)
+	r.connect()
+	r.pass(sweepEvery)
+	if first.isClosed {
+		t.Fatal("the first link is closed while the server has the stream there")
+	}
+	r.send(mux.KindResume, 1, []byte("\x00\x00\x00\x00\x00\x01\x00\x00"))
+	if r.client.hasEnded || !first.isClosed || !strings.Contains(string(r.server.out), keep.Command) {
+		t.Errorf("the server, which has nothing of the stream, gets %q", r.server.out)
+	}
+}
