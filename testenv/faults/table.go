@@ -31,6 +31,9 @@ var (
 	lengths = []time.Duration{300 * time.Millisecond, 3 * time.Second, 30 * time.Second}
 )
 
+// longOutage outlasts every timeout of ours, but none of TCP's.
+const longOutage = 3 * time.Minute
+
 // fault is a row of the table.
 type fault struct {
 	name   string
@@ -42,6 +45,8 @@ type fault struct {
 	byName bool
 	// leavesAPath says that a struck application can still connect to the primary.
 	leavesAPath bool
+	// isOutage says that the fault parts a struck application from the primary, and also lasts for longOutage there.
+	isOutage bool
 }
 
 const (
@@ -51,7 +56,7 @@ const (
 
 var faults = []*fault{
 	{name: "killed", places: everywhere, strike: kill, ofProcess: true},
-	{name: "frozen", places: everywhere, strike: onProcesses(lab.Freeze), ofProcess: true},
+	{name: "frozen", places: everywhere, strike: onProcesses(lab.Freeze), ofProcess: true, isOutage: true},
 	{name: "starved", places: everywhere, strike: onProcesses(lab.Starve), ofProcess: true},
 	{name: noMemory, places: everywhere, strike: onProcesses(lab.RefuseMemory), ofProcess: true},
 	{name: "no-descriptors", places: everywhere, strike: onProcesses(lab.RefuseDescriptors), ofProcess: true},
@@ -62,10 +67,10 @@ var faults = []*fault{
 	{name: "disk-hung", places: inTheFleet, strike: onMachines(hangDisk)},
 	{name: powerCut, places: inTheFleet, strike: cutPower},
 
-	{name: "cut", places: everywhere, strike: onLinks(lab.Partition)},
-	{name: "cut-in", places: everywhere, strike: onLinks(inbound(lab.Drop))},
-	{name: "cut-out", places: everywhere, strike: onLinks(lab.Drop)},
-	{name: "cut-peer", places: oneMachine, strike: cutFromPeer},
+	{name: "cut", places: everywhere, strike: onLinks(lab.Partition), isOutage: true},
+	{name: "cut-in", places: everywhere, strike: onLinks(inbound(lab.Drop)), isOutage: true},
+	{name: "cut-out", places: everywhere, strike: onLinks(lab.Drop), isOutage: true},
+	{name: "cut-peer", places: oneMachine, strike: cutFromPeer, isOutage: true},
 	{name: "dropped-flow", places: oneMachine, strike: dropFlows, leavesAPath: true},
 	{name: "lossy", places: everywhere, strike: onLinks(dropOneInFive)},
 	{name: "large-in", places: everywhere, strike: onLinks(inbound(lab.DropLarge))},
@@ -109,6 +114,9 @@ func table() (cells []cell) {
 		for _, p := range f.places {
 			for _, length := range lengths {
 				cells = append(cells, cell{f, p, length})
+			}
+			if f.isOutage && p == application {
+				cells = append(cells, cell{f, p, longOutage})
 			}
 		}
 	}
