@@ -30,6 +30,11 @@ func LimitUnsent(fd int32, bytes int) {
 	_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, bytes)
 }
 
+// LimitSegments bounds the payload of the packets, in both directions, of a TCP socket that has yet to connect.
+func LimitSegments(fd int32, bytes int) {
+	_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_MAXSEG, bytes) // A failure only leaves them large.
+}
+
 // Unacknowledged returns for how long a TCP connection has been repeating a packet without any answer, and whether it
 // has undelivered bytes at all. A peer that merely does not read still answers. TCP_USER_TIMEOUT would count that too.
 func Unacknowledged(fd int32) (silence time.Duration, isPending bool) {

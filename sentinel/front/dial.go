@@ -7,6 +7,7 @@ import (
 	"syscall"
 	"time"
 
+	"valkey/internal/sockets"
 	"valkey/sentinel/front/core"
 )
 
@@ -26,10 +27,14 @@ func addressOf(a net.Addr) netip.AddrPort {
 // A server trusts connections from a loopback address: in protected mode, and for the commands that are enabled as
 // "local". A remote client must not gain that trust. So if the primary is on loopback, dial uses the address that the
 // client connected to as the source address.
-func (f *port) dial(ctx context.Context, r *route, from core.Entry, limit time.Duration) (net.Conn, error) {
-	d := net.Dialer{Timeout: limit, Control: func(_, resolved string, _ syscall.RawConn) error {
+func (f *port) dial(ctx context.Context, r *route, how core.Dial, limit time.Duration) (net.Conn, error) {
+	from := how.From
+	d := net.Dialer{Timeout: limit, Control: func(_, resolved string, raw syscall.RawConn) error {
 		if resolved == from.Local.String() {
 			return errLoop
+		}
+		if how.SmallPackets {
+			return raw.Control(func(fd uintptr) { sockets.LimitSegments(int32(fd), smallSegmentBytes) })
 		}
 		return nil
 	}}

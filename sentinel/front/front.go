@@ -199,7 +199,7 @@ func (f *port) admit(ctx context.Context, client net.Conn) {
 	var via *route
 	err := f.reach(ctx, client, func(r *route, limit time.Duration) (err error) {
 		via = r
-		server, err = f.dial(r.ctx, r, entryOf(client), limit)
+		server, err = f.dial(r.ctx, r, core.Dial{From: entryOf(client)}, limit)
 		return err
 	})
 	if err == nil {

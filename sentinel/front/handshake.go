@@ -20,15 +20,15 @@ import (
 // dialWire connects to the primary of r, and calls greet on the connection unless greet is nil. limit is the timeout of
 // the TCP dial alone. ctx must end with r at the latest.
 func (d *dispatcher) dialWire(
-	ctx context.Context, r *route, from core.Entry, limit time.Duration, greet func(io.ReadWriter) error,
+	ctx context.Context, r *route, how core.Dial, limit time.Duration, greet func(io.ReadWriter) error,
 ) (*wire, error) {
-	plain, err := d.port.dial(ctx, r, from, limit)
+	plain, err := d.port.dial(ctx, r, how, limit)
 	if err != nil {
 		return nil, err
 	}
 	defer plain.Close()
 	spare := context.AfterFunc(ctx, func() { _ = plain.Close() }) // Closing interrupts a blocked read or write.
-	conn, err := d.introduce(plain, d.certificates.toServer(from.Certified), greet)
+	conn, err := d.introduce(plain, r, d.certificates.toServer(how.From.Certified), greet)
 	switch {
 	case !spare():
 		return nil, ctx.Err()
@@ -38,9 +38,13 @@ func (d *dispatcher) dialWire(
 	return newWire(conn)
 }
 
-func (d *dispatcher) introduce(conn net.Conn, config *tls.Config, greet func(io.ReadWriter) error) (net.Conn, error) {
+func (d *dispatcher) introduce(
+	conn net.Conn, r *route, config *tls.Config, greet func(io.ReadWriter) error,
+) (net.Conn, error) {
 	err := conn.SetDeadline(time.Now().Add(d.port.timeouts().Wait))
 	if err == nil && config != nil {
+		stuck := time.AfterFunc(handshakeStuckAfter, func() { r.stuckHandshakeAt.Store(new(time.Now())) })
+		defer stuck.Stop()
 		t := secured(conn, tls.Client, config)
 		conn, err = t, t.Handshake()
 	}
@@ -53,10 +57,11 @@ func (d *dispatcher) introduce(conn net.Conn, config *tls.Config, greet func(io.
 // dialLink opens a link: one connection that carries many clients. If the server does not support links, dialLink
 // records that in r and returns core.ErrNoLinks.
 func (d *dispatcher) dialLink(
-	ctx context.Context, r *route, from core.Entry, number uint32, limit time.Duration,
+	ctx context.Context, r *route, how core.Dial, limit time.Duration,
 ) (w *wire, level keep.LinkLevel, err error) {
-	greeting := resp.AppendCommand(nil, keep.Command, keep.Version, keep.Link, fmt.Sprint(number|keep.AsksForMigration))
-	w, err = d.dialWire(ctx, r, from, limit, func(server io.ReadWriter) error {
+	number := fmt.Sprint(how.Number | keep.AsksForMigration)
+	greeting := resp.AppendCommand(nil, keep.Command, keep.Version, keep.Link, number)
+	w, err = d.dialWire(ctx, r, how, limit, func(server io.ReadWriter) error {
 		answer, err := request(server, greeting)
 		if err != nil {
 			return err
@@ -86,9 +91,9 @@ func (r *route) takesLinks() bool {
 // connections that survive a failover). It returns nil if so, and core.ErrNoSessions if not.
 func (d *dispatcher) askForSessions(r *route, from core.Entry, limit time.Duration) error {
 	from.Certified = true
-	w, _, err := d.dialLink(r.ctx, r, from, 0, limit)
+	w, _, err := d.dialLink(r.ctx, r, core.Dial{From: from}, limit)
 	if errors.Is(err, core.ErrNoLinks) {
-		w, err = d.dialWire(r.ctx, r, from, limit, func(server io.ReadWriter) error {
+		w, err = d.dialWire(r.ctx, r, core.Dial{From: from}, limit, func(server io.ReadWriter) error {
 			answer, err := request(server, resp.AppendCommand(nil, keep.Command, keep.Version, keep.New))
 			if err != nil || answer == keep.OK {
 				return err

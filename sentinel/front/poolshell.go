@@ -4,6 +4,7 @@ import (
 	"context"
 	"math/rand/v2"
 	"net/netip"
+	"time"
 
 	"valkey/frontend/keep"
 	"valkey/sentinel/front/core"
@@ -27,12 +28,15 @@ func (s *poolShell) NextLinkNumber() uint32 {
 	return d.firstNumber + uint32(s.loop.index+s.turn*len(d.loops))
 }
 
-func (s *poolShell) DialLink(k *core.Link, from core.Entry, number uint32) (cancel func()) {
+func (s *poolShell) DialLink(k *core.Link, how core.Dial) (cancel func()) {
 	d, via := s.loop.dispatcher, s.loop.route
 	ctx, cancel := context.WithCancel(via.ctx)
+	if at := via.stuckHandshakeAt.Load(); how.IsSpare && at != nil && time.Since(*at) < handshakeMax {
+		how.SmallPackets = true
+	}
 	var level keep.LinkLevel
 	dial := func() (w *wire, err error) {
-		w, level, err = d.dialLink(ctx, via, from, number, dialMax)
+		w, level, err = d.dialLink(ctx, via, how, dialMax)
 		return w, err
 	}
 	name := rand.Uint64() | 1 // The runtime's generator is ChaCha8, so nobody can predict it.
@@ -42,7 +46,7 @@ func (s *poolShell) DialLink(k *core.Link, from core.Entry, number uint32) (canc
 
 func (s *poolShell) DialOwn(o *core.OwnLink, from core.Entry) {
 	d, via := s.loop.dispatcher, s.loop.route
-	dial := func() (*wire, error) { return d.dialWire(via.ctx, via, from, dialMax, nil) }
+	dial := func() (*wire, error) { return d.dialWire(via.ctx, via, core.Dial{From: from}, dialMax, nil) }
 	s.connect(o, dial, func(w *wire) { o.Connected(w) })
 }
 

@@ -30,7 +30,8 @@ type linkFlow struct {
 	frontHasClosed  bool
 	serverHasClosed bool
 
-	loss loss
+	hasSmallPackets bool
+	loss            loss
 	// ackedAt is when the two kernels last reached each other.
 	ackedAt time.Duration
 }

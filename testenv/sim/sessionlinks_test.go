@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -117,9 +118,13 @@ func TestSeparatedSessionsShareALinkAgain(t *testing.T) {
 		if f.Run(time.Second); len(p.flows) != want {
 			t.Fatalf("%d sessions have %d links, want %d", len(p.clients), len(p.flows), want)
 		}
+		if slices.ContainsFunc(p.flows, func(w *linkFlow) bool { return w.hasSmallPackets != (want > 1) }) {
+			t.Errorf("with %d links, one has the wrong size of packets", want)
+		}
 	}
 	f.kept.resting = true
-	if !f.Until(11*time.Minute, func() bool { return len(p.flows) == 1 }) || p.metrics[core.Moved] > 0 {
+	isShared := func() bool { return len(p.flows) == 1 && !p.flows[0].hasSmallPackets }
+	if !f.Until(11*time.Minute, isShared) || p.metrics[core.Moved] > 0 {
 		t.Errorf("%d links remain, and the metrics are %v", len(p.flows), p.metrics)
 	}
 }

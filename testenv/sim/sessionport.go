@@ -107,8 +107,8 @@ func (p *frontPort) suffer() {
 	}
 }
 
-func (p *frontPort) DialLink(link *core.Link, _ core.Entry, _ uint32) (cancel func()) {
-	w := &linkFlow{port: p, link: link, to: p.named, dialedAt: p.k.f.Now}
+func (p *frontPort) DialLink(link *core.Link, how core.Dial) (cancel func()) {
+	w := &linkFlow{port: p, link: link, to: p.named, dialedAt: p.k.f.Now, hasSmallPackets: how.SmallPackets}
 	p.flows = append(p.flows, w)
 	return w.Close
 }

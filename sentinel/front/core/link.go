@@ -35,6 +35,7 @@ type Link struct {
 	// would end them at the server.
 	emigrants int
 
+	hasSmallPackets bool
 	// isDue is set while the link is in links.due.
 	isDue bool
 	// isRetired means that the link never takes new sessions again.

@@ -44,19 +44,26 @@ func (set *links) carry(s *Session) *stream {
 }
 
 func (set *links) dial(key linkKey) *Link {
+	return set.dialAs(Dial{From: key.entry, Number: key.number})
+}
+
+func (set *links) dialAs(how Dial) *Link {
+	how.SmallPackets = how.SmallPackets || set.pool.separation.isOn()
+	key := linkKey{entry: how.From, number: how.Number}
 	k := &Link{pool: set.pool, key: key, streams: map[uint32]*stream{}, window: mux.WindowFor(0)}
 	if len(set.all) == 0 {
 		set.pool.watcher.pingedAt = set.pool.Now // The time without links was no stall.
 	}
 	set.all = append(set.all, k)
-	k.watch = watch{link: k, heardAt: set.pool.Now}
-	k.cancelDial = set.pool.shell.DialLink(k, key.entry, key.number)
+	k.watch = watch{link: k, heardAt: set.pool.Now, isSpare: how.IsSpare}
+	k.hasSmallPackets = how.SmallPackets
+	k.cancelDial = set.pool.shell.DialLink(k, how)
 	return k
 }
 
-// adopt opens a spare link to new sessions, unless another has taken its place or they are kept apart.
+// adopt opens a spare link to new sessions, unless another has taken its place or it was made to separate them.
 func (set *links) adopt(spare *Link) {
-	if set.open[spare.key] == nil && !spare.isRetired && !set.pool.separation.isOn() {
+	if set.open[spare.key] == nil && !spare.isRetired && !spare.hasSmallPackets {
 		set.open[spare.key] = spare
 	}
 	set.queue(spare)

@@ -68,7 +68,7 @@ func (r *rig) Count(m Metric, delta int64)                { r.metrics[m] += delt
 func (r *rig) Refusal(_ netip.AddrPort, why error) []byte { return []byte(why.Error()) }
 func (r *rig) Abandoned(_ netip.AddrPort, why error)      { r.abandoned = why }
 
-func (r *rig) DialLink(k *Link, _ Entry, _ uint32) func() {
+func (r *rig) DialLink(k *Link, _ Dial) func() {
 	r.link = k
 	return func() {}
 }

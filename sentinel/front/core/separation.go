@@ -7,7 +7,8 @@ import (
 )
 
 // separation keeps sessions from sharing links on a path that drops some packets for good, usually the large ones. Such
-// a packet holds up all that follows it on its connection.
+// a packet holds up all that follows it on its connection. The separate links use small packets, since the short
+// messages that have piled up meanwhile would fill a large one.
 type separation struct {
 	pool  *Pool
 	until time.Duration
@@ -33,7 +34,7 @@ func (s *separation) isOn() bool { return s.pool.Now < s.until }
 // strike records that k has failed while small packets passed, and reports whether to split its sessions up.
 func (s *separation) strike(k *Link) (splits bool) {
 	p := s.pool
-	k.strikes = strikes{count: k.strikes.before(p.Now-k.watch.silence()) + 1, last: p.Now}
+	k.strikes = strikes{count: k.watch.strikes() + 1, last: p.Now}
 	if !s.isOn() {
 		if k.strikes.count < strikesToSeparate {
 			return false
@@ -44,27 +45,33 @@ func (s *separation) strike(k *Link) (splits bool) {
 	return true
 }
 
-// rejoin returns the sessions of a link to the shared one, once nothing keeps them apart. It waits until no request
-// is on its way: a stream that the server closes, as after QUIT, cannot migrate with its last replies.
+// rejoin returns the sessions of a link to the shared one, once nothing keeps them apart.
 func (s *separation) rejoin(k *Link) {
 	set := &s.pool.links
 	if s.isOn() || !k.isApart() || k.isRetired || !k.watch.isHealthy() {
 		return
 	}
 	shared := set.open[k.key]
-	if shared == nil {
+	switch {
+	case shared == nil && !k.hasSmallPackets:
 		set.open[k.key] = k
-		return
+	case !k.isAtRest():
+	case shared == nil:
+		set.open[k.key] = set.dial(k.key)
+	case shared.watch.isHealthy() && !shared.isOutOfIDs():
+		k.replace(shared, 1)
 	}
-	if !shared.watch.isHealthy() || shared.isOutOfIDs() {
-		return
-	}
+}
+
+// isAtRest reports whether all streams can migrate, and no request is on its way. A stream that the server closes, as
+// after QUIT, would lose its last replies.
+func (k *Link) isAtRest() bool {
 	for _, t := range k.streams {
 		point := &t.session.frames.Progress
 		isRunning := point.Taken != t.session.requests.sent && !point.Flags.Has(keep.Waits)
 		if isRunning || !t.mayMigrate() {
-			return
+			return false
 		}
 	}
-	k.replace(shared, 1)
+	return true
 }

@@ -12,7 +12,7 @@ type Shell interface {
 	// NextLinkNumber returns the number of the link for the next session. It selects an event loop of the server.
 	NextLinkNumber() uint32
 	// DialLink begins to connect to the primary, and later calls k.Connected or k.Fail.
-	DialLink(k *Link, from Entry, number uint32) (cancel func())
+	DialLink(k *Link, how Dial) (cancel func())
 	// DialOwn is DialLink for a server without shared links.
 	DialOwn(o *OwnLink, from Entry)
 	// DoubtSupport says that the primary has refused a session as an older release would.
@@ -26,6 +26,16 @@ type Shell interface {
 	Abandoned(client netip.AddrPort, why error)
 	// Separated records that sessions stop sharing links, because those keep failing while small packets pass.
 	Separated()
+}
+
+// Dial describes a link that is to be made.
+type Dial struct {
+	From   Entry
+	Number uint32
+	// IsSpare is set if the link is to replace a silent one.
+	IsSpare bool
+	// SmallPackets asks for packets, in both directions, that pass any tunnel.
+	SmallPackets bool
 }
 
 // Socket is a connection that never blocks.

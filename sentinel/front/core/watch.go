@@ -159,8 +159,16 @@ func (w *watch) dialSpare() {
 		w.answeredAt, w.hasOutage = 0, true
 	}
 	w.discardSpare()
-	w.spare = w.link.pool.links.dial(w.link.key)
-	w.spare.watch.isSpare = true
+	k := w.link
+	wouldSeparate := !w.hasOutage && w.strikes()+1 >= strikesToSeparate
+	w.spare = k.pool.links.dialAs(Dial{
+		From: k.key.entry, Number: k.key.number, IsSpare: true, SmallPackets: wouldSeparate,
+	})
+}
+
+// strikes returns how many links in a row had failed while small packets passed, when this one fell silent.
+func (w *watch) strikes() int {
+	return w.link.strikes.before(w.link.pool.Now - w.silence())
 }
 
 // spareHasFailed reports whether it is time for another spare. Those that get no answer become rarer, since they pile
@@ -180,7 +188,7 @@ func (w *watch) isProvenDead() bool {
 	k, t := w.link, &w.link.pool.Timeouts
 	patience := t.Link
 	if len(k.streams) == 1 { // Its own packet may be the cause, which would stop the next link too.
-		patience <<= min(max(k.strikes.before(k.pool.Now-w.silence())-strikesToSeparate, 0), backOffMax)
+		patience <<= min(max(w.strikes()-strikesToSeparate, 0), backOffMax)
 	}
 	return w.silence() >= patience && (w.name == 0 || w.spare.watch.heardAt-w.answeredAt >= t.pingPeriod()/2)
 }
