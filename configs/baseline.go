@@ -2,6 +2,8 @@ package configs
 
 import (
 	"crypto/sha256"
+	"maps"
+	"slices"
 	"strings"
 
 	"valkey/internal/vfs"
@@ -37,26 +39,38 @@ func (c *Config) settingsDigest(users []string) digest {
 
 // isEdited reports whether another program has changed or added a file, or made one unreadable.
 func (b *baseline) isEdited(fsys vfs.FS) bool {
+	now := map[string]digest{}
+	b.readInto(now, fsys)
+	return !maps.Equal(b.files, now)
+}
+
+// readInto adds the present digests that files lacks, also those of new files that match a pattern.
+func (b *baseline) readInto(files map[string]digest, fsys vfs.FS) {
+	paths := slices.Collect(maps.Keys(b.files))
 	for _, pattern := range b.patterns {
-		for _, path := range matchingFiles(fsys, pattern) {
-			if _, loaded := b.files[path]; !loaded {
-				return true
-			}
+		paths = append(paths, matchingFiles(fsys, pattern)...)
+	}
+	for _, path := range paths {
+		if _, done := files[path]; !done {
+			files[path] = b.read(fsys, path)
 		}
 	}
-	for path, loaded := range b.files {
-		if info, err := fsys.Stat(path); err == nil && !info.Mode().IsRegular() {
-			continue // Reading a pipe again would block.
-		}
-		data, err := vfs.ReadFile(fsys, path, fileBytesMax)
-		if err != nil {
-			return true
-		}
-		if text, err := decode(data); err != nil || digestOf(text) != loaded {
-			return true
-		}
+}
+
+// read returns the present digest of a file, which is zero if the file is unreadable.
+func (b *baseline) read(fsys vfs.FS, path string) digest {
+	if info, err := fsys.Stat(path); err == nil && !info.Mode().IsRegular() {
+		return b.files[path] // Reading a pipe again would block.
 	}
-	return false
+	data, err := vfs.ReadFile(fsys, path, fileBytesMax)
+	if err != nil {
+		return digest{}
+	}
+	text, err := decode(data)
+	if err != nil {
+		return digest{}
+	}
+	return digestOf(text)
 }
 
 // follow records the server's own change of a file. A file that had been edited before still counts as edited.
@@ -66,9 +80,12 @@ func (b *baseline) follow(path, before, after string) {
 	}
 }
 
-// reset records that a file has been written in full, which leaves no edit in it.
-func (b *baseline) reset(path, text string) {
+// reset records that the main file has been written in full. That settles the edits of included files too: a later
+// rewrite overrides no more of them than this one has, except by settings that are changed after it.
+func (b *baseline) reset(fsys vfs.FS, path, text string) {
 	if _, loaded := b.files[path]; loaded {
-		b.files[path] = digestOf(text)
+		now := map[string]digest{path: digestOf(text)}
+		b.readInto(now, fsys)
+		b.files = now
 	}
 }

@@ -24,6 +24,12 @@ func TestRewriteRoleSavesChangesUnlessAFileIsEdited(t *testing.T) {
 		{"edit failover set", "hz 6", "hz 7"},
 		{"edit add-user save-users set", "hz 6", "hz 7"},
 		{"edit rewrite set", "hz 7", "hz 6"},
+		{"edit-included rewrite set", "hz 7", "\ntimeout "},
+		{"add-included rewrite add-user", "user new on", "hz 7"},
+		{"set remove-included", "hz 5", "hz 7"},
+		{"remove-included rewrite set", "hz 7", "hz 5"},
+		{"remove-included rewrite set edit-included", "hz 5", "hz 7"},
+		{"add-included rewrite set edit-included", "hz 5", "hz 7"},
 	} {
 		t.Run(c.story, func(t *testing.T) {
 			mem := vfs.NewMem()
@@ -54,6 +60,8 @@ func TestRewriteRoleSavesChangesUnlessAFileIsEdited(t *testing.T) {
 					put(t, mem, included, "timeout 2\r\n")
 				case "add-included":
 					put(t, mem, "/etc/more2.conf", "hz 6\n")
+				case "remove-included":
+					err = mem.Remove(included)
 				case "empty":
 					put(t, mem, rewriteFile, "")
 				case "save-users":

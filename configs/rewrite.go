@@ -40,7 +40,7 @@ func (c *Config) usersToSave() []string {
 func (c *Config) rewrite(fsys vfs.FS, path string, all bool, users []string) error {
 	_, after, err := edit(fsys, path, func(old string) string { return c.render(old, all, users) })
 	if err == nil && c.Sentinel == nil {
-		c.baseline.reset(path, after)
+		c.baseline.reset(fsys, path, after)
 		c.baseline.settings = c.settingsDigest(users)
 	}
 	return err
