@@ -56,8 +56,15 @@ func (l *Log) commit(want extent) (told event) {
 // Flush writes everything appended so far, even during an fsync, so that the file can be read.
 func (l *Log) Flush() error {
 	l.mu.Lock()
+	want := l.mu.appended
+	l.mu.Unlock()
+	return l.flushTo(want)
+}
+
+// flushTo is Flush for at least the first want bytes ever appended.
+func (l *Log) flushTo(want int64) error {
+	l.mu.Lock()
 	m := &l.mu
-	want := m.appended
 	var told event
 	var err error
 	for m.file != nil && m.written < want && err == nil {

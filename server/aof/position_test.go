@@ -337,3 +337,34 @@ func TestAncestryOfAFile(t *testing.T) {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
+
+// TestBaseKeepsItsPosition cuts the power just after a rewrite, which has removed all earlier notes.
+func TestBaseKeepsItsPosition(t *testing.T) {
+	at := aof.Position{ID: fmt.Sprintf("%040d", 1), Offset: 7, Set: "1;member"}
+	for _, policy := range []aof.Policy{aof.Always, aof.Everysec, aof.Never} {
+		for _, state := range []string{"on", "quiet", "off"} {
+			disk := vfs.NewMem()
+			r := newRig(t, disk, policy)
+			err := r.start()
+			r.log.SetQuiet(state == "quiet")
+			if state == "off" {
+				err = errors.Join(err, r.log.Stop())
+			}
+			w, beginErr := r.log.Begin(aof.FormatCommands, true)
+			if err = errors.Join(err, beginErr); err != nil {
+				t.Fatal(err)
+			}
+			w.Switch(at)
+			err = errors.Join(baseOf(r, []int64{1})(folder, w.BaseName()), w.Finish(false))
+			left := disk.CrashClone(0)
+			next := newRig(t, left, policy)
+			if err = errors.Join(err, r.log.Close(), next.log.Open()); err != nil {
+				t.Fatal(err)
+			}
+			if f := readLog(t, left, next.log); f.Position != at || len(f.noted) != 1 {
+				t.Errorf("policy %d, log %s: the start finds %+v", policy, state, f)
+			}
+			_ = next.log.Close()
+		}
+	}
+}

@@ -24,7 +24,8 @@ const (
 //     that. So an increment in the manifest never follows one with a torn end. Replies wait for this step, but Begin
 //     has already fsynced most of the old increment.
 //  4. The caller saves the base as [Rewrite.BaseName] in the log's folder.
-//  5. [Rewrite.Finish] puts the base in the manifest in place of all parts from before step 2, and removes those.
+//  5. [Rewrite.Finish] puts the base in the manifest in place of all parts from before step 2, and removes those. They
+//     held the data's replication position, so the note that begins the new increment is fsynced first.
 //
 // A crash at any point finds a manifest whose parts all exist, and together hold every write that was promised to be
 // durable. A rewrite that fails leaves the log one increment longer. At most one runs at a time.
@@ -42,6 +43,8 @@ type Rewrite struct {
 	on bool
 	// mark is the replication offset at Switch, up to which the base has the data.
 	mark int64
+	// noted is the count of appended bytes at the end of the note with the base's position, or 0 if it has no position.
+	noted int64
 	// snapshotAt is when Switch was called, the moment that the base's snapshot shows.
 	snapshotAt time.Time
 }
@@ -158,6 +161,24 @@ func (w *Rewrite) Switch(at Position) {
 		l.wake()
 	}
 	l.beginNotes() // The new incremental file starts at the base file's replication offset.
+	if at.ID != "" {
+		// An fsync now has little to write. At Finish it could have all the writes of a long rewrite.
+		w.noted, m.insistTo = m.appended, m.appended
+	}
+}
+
+// syncPosition waits until the base's replication position is on disk. An error shows in Status, and does not fail the
+// rewrite, which may be what frees a full disk.
+func (w *Rewrite) syncPosition() {
+	l := w.log
+	if l.flushTo(w.noted) != nil {
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.mu.synced < w.noted {
+		l.presync()
+	}
 }
 
 // exchange switches to the new incremental file on disk: step 3 of a [Rewrite]. After a failure the next writer tries
@@ -232,6 +253,7 @@ func (w *Rewrite) Finish(keepHistory bool) error {
 	if err := l.awaitNewIncrement(); err != nil {
 		return err
 	}
+	w.syncPosition()
 	l.mu.Lock()
 	m, open := l.mu.manifest.Clone(), l.mu.file != nil
 	l.mu.Unlock()
