@@ -1,6 +1,7 @@
 package vfs
 
 import (
+	"os"
 	"syscall"
 )
 
@@ -32,6 +33,13 @@ func Links(fsys FS, name string) int {
 		return int(stat.Nlink)
 	}
 	return 1
+}
+
+// AreLinked reports whether two paths of the real file system are hard links to one file. A symbolic link is none.
+func AreLinked(a, b string) bool {
+	x, errX := os.Lstat(a)
+	y, errY := os.Lstat(b)
+	return errX == nil && errY == nil && a != b && x.Mode().IsRegular() && os.SameFile(x, y)
 }
 
 func inode(fsys FS, name string) *syscall.Stat_t {

@@ -84,13 +84,31 @@ func measure(fsys vfs.FS, manifest string, m Manifest) (*Files, error) {
 // Files calls FindFiles for this log. The caller must be the only user of the log's files.
 func (l *Log) Files() (*Files, error) { return FindFiles(l.o.FS, l.path(l.manifestName())) }
 
+// Paths returns the paths of the log's parts.
+func (f *Files) Paths() (paths []string) {
+	for _, p := range f.parts.Parts() {
+		paths = append(paths, path.Join(path.Dir(f.manifest), p.Name))
+	}
+	return paths
+}
+
+// CanSpare reports whether the disk of folder can spare the room for a copy of the given size, where a hard link would
+// do. Twice as much must stay free, for a save and a rewrite.
+func CanSpare(fsys vfs.FS, folder string, bytes int64) bool {
+	const copies = 3
+	free, _, known := vfs.Space(fsys, folder)
+	return !known || free >= copies*bytes
+}
+
 // Duplicate recreates the log in another folder, by hard links where the file system has them, and fsyncs the files.
-// It writes through fsys. With copyLast the last part is copied, so that the original can be truncated.
+// It writes through fsys. With copyLast the last part is copied, so that the original can be truncated. That
+// original stays in place, where an operator may overwrite it, so the other parts are copied too if there is room.
 func (f *Files) Duplicate(fsys vfs.FS, folder string, copyLast bool) error {
 	parts := f.parts.Parts()
+	copyAll := copyLast && CanSpare(fsys, folder, f.Bytes)
 	for i, p := range parts {
 		duplicate := LinkSynced
-		if copyLast && i == len(parts)-1 {
+		if copyAll || copyLast && i == len(parts)-1 {
 			duplicate = copyFile
 		}
 		if err := duplicate(fsys, path.Join(path.Dir(f.manifest), p.Name), path.Join(folder, p.Name)); err != nil {

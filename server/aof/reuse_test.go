@@ -44,7 +44,7 @@ func (r *rig) reuse() error {
 	if err != nil {
 		return err
 	}
-	if err = r.log.AddBase(copyName, w.BaseName()); err == nil {
+	if err = w.AddBase(copyName); err == nil {
 		r.mu.Lock()
 		r.appended = copiedNumbers
 		r.mu.Unlock()
@@ -116,8 +116,8 @@ func TestReuseCrashAtEveryStep(t *testing.T) {
 	}
 	all := int64(copiedNumbers + 3)
 	either(t, m.CrashClone(0), all, all, "after Close")
-	if _, err := m.Stat(copyName); err != nil {
-		t.Errorf("the copy has lost its own name: %v", err)
+	if _, err := m.CrashClone(0).Stat(copyName); err == nil {
+		t.Error("the base has kept a name that operators overwrite")
 	}
 	if steps < 15 {
 		t.Errorf("only %d steps", steps)
@@ -164,5 +164,23 @@ func TestReuseFailAtEveryStep(t *testing.T) {
 			}
 			return
 		}
+	}
+}
+
+func TestReuseThatIsAbortedReturnsTheSnapshot(t *testing.T) {
+	m := vfs.NewMem()
+	r := newRig(t, m, aof.Never)
+	defer r.log.Close()
+	r.stopped(t)
+	w, err := r.log.Begin(aof.FormatCommands, true)
+	if err == nil {
+		err = w.AddBase(copyName)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.Abort()
+	if _, err := m.CrashClone(0).Stat(copyName); err != nil {
+		t.Error(err)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"path"
 	"time"
 
 	"valkey/internal/datafile"
@@ -33,6 +34,8 @@ type Rewrite struct {
 	log    *Log
 	format string
 	base   string
+	// movedFrom is where AddBase has taken the base from. It is empty once the manifest on disk may name the base.
+	movedFrom string
 	// next is the new incremental file, or nil if the AOF is off and stays off.
 	next vfs.File
 	// name is the file name of next.
@@ -111,22 +114,35 @@ func (l *Log) presync() {
 // BaseName is what the new base is to be called.
 func (w *Rewrite) BaseName() string { return w.base }
 
-// AddBase hard-links the existing snapshot file at path from into the AOF's folder, under the name base. It is an
-// alternative to step 4 of a [Rewrite]. Without hard links the file is moved instead.
-func (l *Log) AddBase(from, base string) error {
-	to := l.path(base)
-	l.remove(base) // A failed or crashed rewrite may have left a file of this name.
-	err := l.o.FS.Link(from, to)
-	if err != nil {
-		err = datafile.Rename(l.o.FS, from, to, l.Unlisted)
-	}
+// AddBase moves the existing snapshot file at path from into the AOF's folder, as the new base. It is an alternative to
+// step 4 of a [Rewrite]. The file must not keep its old name, since whoever overwrote that would overwrite the base.
+func (w *Rewrite) AddBase(from string) error {
+	l := w.log
+	l.remove(w.base) // A failed or crashed rewrite may have left a file of this name.
+	err := datafile.Rename(l.o.FS, from, l.path(w.base), l.Unlisted)
 	if err == nil {
-		err = l.o.FS.SyncDir(l.o.Folder)
+		w.movedFrom = from
+		err = errors.Join(l.o.FS.SyncDir(l.o.Folder), l.o.FS.SyncDir(path.Dir(from)))
 	}
 	if err != nil {
 		return fmt.Errorf("make the copy the base of the AOF: %w", err)
 	}
 	return nil
+}
+
+// returnBase undoes AddBase, unless the manifest may name the base or a save has taken its former place.
+func (w *Rewrite) returnBase() {
+	if w.movedFrom == "" {
+		return
+	}
+	l := w.log
+	err := datafile.Rename(l.o.FS, l.path(w.base), w.movedFrom, datafile.Vacant(l.o.FS))
+	if err == nil {
+		err = errors.Join(l.o.FS.SyncDir(path.Dir(w.movedFrom)), l.o.FS.SyncDir(l.o.Folder))
+	}
+	if err != nil {
+		l.o.Log(true, fmt.Sprintf("Cannot move %s back to %s: %s", w.base, w.movedFrom, reason(err)))
+	}
 }
 
 // Switch directs appends to the new incremental file. at is the replication position of the base file's snapshot. The
@@ -274,6 +290,7 @@ func (w *Rewrite) Finish(keepHistory bool) error {
 		l.o.Log(false, fmt.Sprintf("The temporary file %s joins the AOF as %s", w.name, p.Name))
 	}
 	m.replace(kept)
+	w.movedFrom = ""
 	if err := l.writeManifest(&m); err != nil {
 		return err // Leave the base and the increment in the folder, since the manifest on disk may name them.
 	}
@@ -304,6 +321,7 @@ func (w *Rewrite) Finish(keepHistory bool) error {
 // incremental file removed, so the caller must have stopped appending.
 func (w *Rewrite) Abort() {
 	l := w.log
+	w.returnBase()
 	if w.next == nil {
 		return
 	}

@@ -99,8 +99,8 @@ func (s *Storage) Replace(c *Copy) error {
 	return r.run()
 }
 
-// runByFile stores the snapshot in a file and checks it before calling run. The file becomes the RDB file and, if
-// possible, the base of the AOF.
+// runByFile stores the snapshot in a file and checks it before calling run. The file becomes the RDB file, and
+// moves on to be the base of the AOF if possible.
 func (r *replacement) runByFile() error {
 	s := r.s
 	var f copyFile

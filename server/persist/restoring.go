@@ -28,6 +28,9 @@ func (s *Storage) LoadAtStart(ctx context.Context) error {
 		if err == nil && !found {
 			s.warnOfIgnoredDump()
 		}
+		if err == nil && ctx.Err() == nil {
+			s.partLinks(found)
+		}
 		return err
 	}
 	var primary, strict bool
@@ -49,6 +52,7 @@ func (s *Storage) LoadAtStart(ctx context.Context) error {
 		// Matched by tools/bench, which reads this line from every server that it compares.
 		s.log.Info().Msgf("DB loaded from disk: %.3f seconds", time.Since(start).Seconds())
 	}
+	s.partLinks(false)
 	s.Locked(func() {
 		err = s.loader.replaceRest(loaded)
 		s.restoreHistory(loaded.Aux)

@@ -200,7 +200,7 @@ func (s *Storage) adoptWithLog(file string, quit <-chan struct{}, take func() er
 		w, logErr = a.log.Begin(request.format, request.starts)
 	}
 	if logErr == nil {
-		logErr = a.log.AddBase(file, w.BaseName())
+		logErr = w.AddBase(file)
 	}
 	s.Locked(func() {
 		if err = take(); err != nil {

@@ -152,7 +152,7 @@ func restoreByHand(s *site) {
 	s.awaitReply(primary, s.page.span("aof_rewrite_in_progress"), "INFO")
 	primary.configure("appendonly yes")
 	for _, replica := range replicas {
-		replica.machine.run("cd " + dataFolder + "; mv dump.rdb appendonlydir /tmp")
+		replica.machine.run("cd " + dataFolder + "; [ ! -e dump.rdb ] || mv dump.rdb /tmp; mv appendonlydir /tmp")
 	}
 	s.start(replicas...)
 	for _, sentinel := range s.sentinels() {
