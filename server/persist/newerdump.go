@@ -2,6 +2,7 @@ package persist
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -150,36 +151,46 @@ func (s *Storage) keepNewerDump(ctx context.Context, log *aof.Files, r *replay) 
 		s.log.Warn().Str("file", name).Msg("The RDB file that was put here is not loaded, because appendonly is yes")
 		return nil
 	}
-	if age == continued || s.matchesData(ctx, name) {
+	var difference error
+	if age == maybeNewer {
+		difference = s.compareData(ctx, name)
+	}
+	if difference == nil {
 		s.claimDump(name)
 		return nil
 	}
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	s.log.Warn().Str("file", name).Msg("The RDB file has other data than the AOF, and may be newer. Only the AOF is " +
-		"loaded, because appendonly is yes")
+	if errors.Is(difference, snapshot.ErrDiffers) {
+		s.log.Warn().Str("file", name).Msg("The RDB file has other data than the AOF, and may be newer. Only the AOF is " +
+			"loaded, because appendonly is yes")
+	} else {
+		s.log.Warn().Err(difference).Str("file", name).Msg("The RDB file cannot be compared with the AOF, and may be " +
+			"newer. Only the AOF is loaded, because appendonly is yes")
+	}
 	item, err := s.keepDump(name, rule.Newer)
 	s.Hold(func() { s.setAside.newer = setAsideCopy{at: dump.lastWrite(), name: item} })
 	return s.cannotSetAside(err)
 }
 
-// matchesData reports whether the named RDB file has the data that is in memory. That decides the case of a file that
+// compareData returns nil if the named RDB file has the data that is in memory. That decides the case of a file that
 // was saved at a shutdown by a server that notes no positions.
-func (s *Storage) matchesData(ctx context.Context, name string) bool {
+func (s *Storage) compareData(ctx context.Context, name string) error {
 	f, err := s.fs.Open(name)
 	if err != nil {
-		return false
+		return err
 	}
 	defer func() { _ = f.Close() }() // The file is only read.
 	var o snapshot.LoadOptions
 	var functions [][]byte
 	s.Hold(func() {
 		o = s.loader.loadOptions(f, 0, load{locked: s.Hold, quit: ctx.Done()})
+		o.Memory = loadMemory{s.engine.Memory} // Unlike the load, a start can do without the comparison.
 		functions = s.scripts.Codes()
 	})
 	s.log.Info().Str("file", name).Msg("Comparing the data with the RDB file, which may be newer than the AOF")
-	return snapshot.Matches(o, functions)
+	return snapshot.Compare(o, functions)
 }
 
 // dropOvertakenDump deletes the item that keepNewerDump has made, once replication has brought all of its writes. That

@@ -104,3 +104,13 @@ const (
 	// rawBytes is how much of the spill file is read at once.
 	rawBytes = 256 << 10
 )
+
+// Limits of Compare.
+const (
+	// comparedKeys is how many keys are looked up in one hold of the engine lock.
+	comparedKeys = 32
+	// comparedFreely is how many bytes of one value may be held without asking for memory.
+	comparedFreely = 1 << 20
+	// comparedCopies is how many times its size such a value may take: read, decoded, built, and as garbage.
+	comparedCopies = 4
+)

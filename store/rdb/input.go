@@ -263,14 +263,24 @@ func (in *input) number(code uint64) (int64, error) {
 
 // lzf reads a compressed string.
 func (in *input) lzf() ([]byte, error) {
-	length, err := in.count()
+	length, size, err := in.lzfHead()
 	if err != nil {
 		return nil, err
 	}
-	size, err := in.count()
-	if err != nil {
-		return nil, err
+	return in.lzfBody(length, size)
+}
+
+// lzfHead reads a compressed string's length, and the size that it expands to.
+func (in *input) lzfHead() (length, size uint64, err error) {
+	if length, err = in.count(); err == nil {
+		size, err = in.count()
 	}
+	return length, size, err
+}
+
+const lzfDamaged = "a compressed string that does not decompress"
+
+func (in *input) lzfBody(length, size uint64) ([]byte, error) {
 	src, err := in.take(length)
 	if err != nil {
 		return nil, err
@@ -283,7 +293,7 @@ func (in *input) lzf() ([]byte, error) {
 	}
 	dst := in.carve(int(size))
 	if !decompress(dst, src) {
-		return nil, in.corrupt("a compressed string that does not decompress")
+		return nil, in.corrupt(lzfDamaged)
 	}
 	return dst, nil
 }

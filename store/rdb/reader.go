@@ -31,6 +31,8 @@ type ReadOptions struct {
 	// LongString, if set, returns the destination for a string value that is uncompressed and longer than a block. The
 	// item that Next returns then has Begun set, and none of the bytes.
 	LongString func(it Item, size uint64) io.Writer
+	// LongCompressed makes LongString take compressed strings too.
+	LongCompressed bool
 	// Skipped, if set, is called with a short description of any module data that is skipped; that is never a key's value.
 	Skipped func(what string)
 	// Importing, if set, is called for each slot import that was in progress when the file was written.
@@ -309,26 +311,6 @@ func (r *Reader) key(it *Item, t Type) (err error) {
 		refusal.Key = it.Key
 		refusal.DB = r.db
 		r.lacking = ""
-	}
-	return err
-}
-
-func (r *Reader) stringValue(it *Item) error {
-	n, coded, err := r.in.length()
-	if err != nil {
-		return err
-	}
-	if coded || n <= blockBytes || r.o.LongString == nil {
-		it.Value, err = r.in.stringBehind(n, coded)
-		return err
-	}
-	it.DB, it.Begun = r.db, true
-	for w := r.o.LongString(*it, n); n > 0 && err == nil; {
-		var piece []byte
-		if piece, err = r.in.take(min(n, blockBytes)); err == nil {
-			n -= uint64(len(piece))
-			_, err = w.Write(piece)
-		}
 	}
 	return err
 }

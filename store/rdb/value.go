@@ -122,8 +122,11 @@ func (v *Value) Empty() bool {
 	return v.kind != nil && v.built == nil && len(v.elements) == 0 && v.kind.DropsEmpty()
 }
 
+// Text returns a string, without copying it.
+func (v *Value) Text() packed.Element { return packed.Element{Text: v.text, Num: v.num, IsNum: v.int} }
+
 // TextLen returns the length of a string.
-func (v *Value) TextLen() int { return packed.Element{Text: v.text, Num: v.num, IsNum: v.int}.Len() }
+func (v *Value) TextLen() int { return v.Text().Len() }
 
 // AppendText appends a string's bytes.
 func (v *Value) AppendText(b []byte) []byte {
