@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"valkey/internal/wake"
+	"valkey/server/engine/reclaim"
 	"valkey/store"
 )
 
@@ -22,13 +23,14 @@ const (
 // Its thread must not have a lower priority. On a busy machine such a thread could wait for seconds while it holds one
 // of the runtime's processors, and every garbage collection would stop the whole server until it has run.
 type pager struct {
-	store *store.Store
-	wake  chan struct{}
+	store    *store.Store
+	headroom reclaim.Headroom
+	wake     chan struct{}
 }
 
 // tend wakes the pager, which faults in memory ahead of use, if the store's arena has grown.
 func (p pager) tend() {
-	if p.store.Prefaultable(prefaultBytes) {
+	if p.store.Prefaultable(prefaultBytes) > 0 && !p.headroom.Tight() {
 		wake.Up(p.wake)
 	}
 }
@@ -41,8 +43,15 @@ func (p pager) run(ctx context.Context) {
 			return
 		case <-p.wake:
 		}
-		for ctx.Err() == nil && p.store.Prefault(prefaultBytes) > 0 {
+		for ctx.Err() == nil && p.step() {
 			time.Sleep(prefaultPause)
 		}
 	}
+}
+
+// step faults pages in, and reports whether there were any. They may never be used, so it takes none near the process's
+// memory limit.
+func (p pager) step() bool {
+	n := p.store.Prefaultable(prefaultBytes)
+	return n > 0 && p.headroom.Pages(n) && !p.headroom.Tight() && p.store.Prefault(prefaultBytes) > 0
 }

@@ -218,7 +218,7 @@ func (s *Server) openEngine(keepsSlots bool) error {
 		Debug: debugging{s, &s.storage}, Workers: &s.workers, Headroom: &s.heap.headroom,
 		StringMax: int(shell.MachineBytes()), Monotonic: fastclock.New().Now,
 	})
-	s.workers.s, s.pager = s, pager{s.store, make(chan struct{}, 1)}
+	s.workers.s, s.pager = s, pager{s.store, &s.heap.headroom, make(chan struct{}, 1)}
 	s.engine.Begin(clock.Read())
 	return nil
 }

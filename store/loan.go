@@ -15,7 +15,7 @@ const (
 )
 
 // Borrow lends a buffer for a request in which an argument of n bytes follows head bytes. The caller may write to the
-// Pinned's Bytes until the request runs; Unpin ends the loan. Borrow returns nil if the argument is too short, the head
+// Pinned's Bytes until the request runs; Repay ends the loan. Borrow returns nil if the argument is too short, the head
 // too long or memory scarce.
 func (s *Store) Borrow(head, n int) *Pinned {
 	if n < LoanMin || head > mem.LeadBytes || n > s.arena.Reserved()/2-s.freedPins || !s.Ensure(n, SpareForWrites) {
@@ -33,6 +33,9 @@ func (s *Store) Borrow(head, n int) *Pinned {
 	s.freedPins += size
 	return loan
 }
+
+// Repay is Unpin for a loan. isFilled says that the borrower has written all that it asked for.
+func (s *Store) Repay(loan *Pinned, isFilled bool) { s.unpin(loan, isFilled) }
 
 // Lent reports whether text is the long argument of a loan (see Borrow) that no entry has taken over yet.
 func (s *Store) Lent(text []byte) bool {

@@ -87,7 +87,9 @@ func (s *Store) PinAs(pinned *Pinned, e Entry, changing Changing) bool {
 }
 
 // Unpin ends a Pin; the bytes must not be read any more.
-func (s *Store) Unpin(pinned *Pinned) {
+func (s *Store) Unpin(pinned *Pinned) { s.unpin(pinned, true) }
+
+func (s *Store) unpin(pinned *Pinned, isFilled bool) {
 	p := s.pins[pinned.ref]
 	at := slices.Index(p.holders, pinned)
 	invariant.Check(at >= 0, "store: unpin of what is not pinned")
@@ -103,8 +105,13 @@ func (s *Store) Unpin(pinned *Pinned) {
 	if p.abandoned {
 		s.abandoned -= p.cap
 	}
-	if p.freed {
-		s.freedPins -= p.cap
+	if !p.freed {
+		return
+	}
+	s.freedPins -= p.cap
+	if p.lent && !isFilled {
+		s.arena.FreeUntouched(pinned.ref)
+	} else {
 		s.arena.Free(pinned.ref, p.cap)
 	}
 }

@@ -210,16 +210,19 @@ func (s *Store) Swap(i, j int) {
 // Prefault faults in the next n bytes of fresh memory, so that writes do not wait for page faults. Unlike other
 // methods, it may run on another goroutine. It returns how many bytes it had to fault in.
 func (s *Store) Prefault(n int) int {
-	if !s.Prefaultable(n) {
+	if s.Prefaultable(n) == 0 {
 		return 0
 	}
 	return s.arena.Prefault(n)
 }
 
-// Prefaultable reports whether Prefault has something to do. It has not while over n bytes are lent: the arena then
+// Prefaultable returns the bytes that Prefault would fault in. That is 0 while over n bytes are lent: the arena then
 // grows by lengths that clients have only announced, and each of those would take the pages that were faulted in.
-func (s *Store) Prefaultable(n int) bool {
-	return s.lentBytes.Load() <= int64(n) && s.arena.Prefaultable(n)
+func (s *Store) Prefaultable(n int) int {
+	if s.lentBytes.Load() > int64(n) {
+		return 0
+	}
+	return s.arena.Prefaultable(n)
 }
 
 // random returns the next number from the store's seeded generator.

@@ -149,7 +149,7 @@ func TestPrefetch(t *testing.T) {
 		db.Prefetch(hash)
 	}
 	put(s, 0, "large", string(make([]byte, 64<<20)), NoExpire) // Prefault does nothing in a small arena.
-	if !s.Prefaultable(1<<20) || s.Prefault(1<<20) == 0 || s.Prefaultable(1<<20) || s.Prefault(1<<20) != 0 {
+	if n := s.Prefaultable(1 << 20); n == 0 || s.Prefault(1<<20) != n || s.Prefaultable(1<<20)+s.Prefault(1<<20) != 0 {
 		t.Error("prefault did not touch, or touched twice")
 	}
 	loan := s.Borrow(0, max(LoanMin, 8<<20))

@@ -59,12 +59,17 @@ func (l *Loop) reserve(c *Conn, used, want int) bool {
 	case cap(c.in)-used >= some:
 		c.in = c.in[:copy(c.in, c.in[c.start:])]
 		c.start = 0
-	case !inLoan && !l.mayMap(c, size):
+	case !inLoan && (!l.mayMap(c, size) || !l.mayLeaveLoan(c)):
 		return false
 	default:
 		l.resize(c, size)
 	}
 	return true
+}
+
+// mayLeaveLoan reports whether there is memory for the copy that c's query buffer needs if it has outgrown a loan.
+func (l *Loop) mayLeaveLoan(c *Conn) bool {
+	return c.loan == nil || l.server.mayReceive == nil || l.server.mayReceive(c.queued())
 }
 
 // mayMap reports whether Config.Allowance, the limit on memory-mapped buffers, lets c's query buffer grow to size

@@ -215,9 +215,10 @@ func (e *Engine) Lend(head, n int) (buf []byte, giveBack func()) {
 	if loan == nil {
 		return nil, nil
 	}
-	return loan.Bytes(), func() {
+	lent := loan.Bytes()
+	return lent, func() {
 		e.Lock()
 		defer e.Unlock()
-		e.Store.Unpin(loan)
+		e.Store.Repay(loan, lent[head+n] != 0) // A whole argument is followed by CRLF, and an untouched page is zero.
 	}
 }

@@ -70,7 +70,7 @@ func (t *prefaulting) Step(int) (more bool) {
 // End implements waiting.Task.
 func (t *prefaulting) End() {
 	if t.loan != nil {
-		t.store.Unpin(t.loan)
+		t.store.Repay(t.loan, len(t.left) == 0)
 		t.loan = nil
 	}
 }

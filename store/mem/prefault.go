@@ -67,10 +67,10 @@ func (a *Arena) ReleasePrefaulted() {
 	}
 }
 
-// Prefaultable reports whether Prefault has something to do. Any goroutine may call it.
-func (a *Arena) Prefaultable(n int) bool {
+// Prefaultable returns the bytes that Prefault would fault in. Any goroutine may call it.
+func (a *Arena) Prefaultable(n int) int {
 	from, to := a.untouched(n)
-	return from < to
+	return max(int(to)-int(from), 0) << pageShift
 }
 
 // untouched returns the pages that Prefault has yet to touch.

@@ -38,11 +38,20 @@ func (a *Arena) ReleaseFreed(budget int) int {
 	return before - a.Freed()
 }
 
-// Purge gives all freed pages back to the system, however long it takes.
+// Purge gives all freed and prefaulted pages back to the system, however long it takes.
 func (a *Arena) Purge() {
+	a.ReleasePrefaulted()
 	a.FreeEmpty()
 	a.idlePages = a.dirtyPages
 	a.release(math.MaxInt, 0)
+}
+
+// FreeUntouched is Free for a large allocation that was not written to its end. Its pages go back to the system, since
+// freed pages count as resident, and are reused without asking for memory.
+func (a *Arena) FreeUntouched(r Ref) {
+	id := a.owner[r/pageUnits]
+	a.used -= int64(a.spans[id].usable())
+	a.clean(id)
 }
 
 func (a *Arena) release(budget int, retain int64) {

@@ -39,6 +39,18 @@ func TestClientsCannotFillTheContainer(t *testing.T) {
 		}},
 		"unread replies": {10, func(workload, int) []byte { return repeat(limit, 10_000, "GET", "value") }},
 		"a request":      {1, func(workload, int) []byte { return repeat(1, 1, "ECHO", strings.Repeat(megabyte, 96)) }},
+		"a request that outgrows its first argument": {1, func(workload, int) []byte {
+			return repeat(1, 1, "MSET", "a", strings.Repeat(megabyte, 28), "b", strings.Repeat(megabyte, 28))
+		}},
+		"a reply after an announced length": {1, func(w workload, _ int) []byte {
+			w.c.Do("SADD", "set", megabyte[:3000])
+			c := w.server.Client(w.t)
+			must(w.t, c.Send([]byte("*2\r\n$4\r\nECHO\r\n$400000000\r\n"+megabyte)))
+			awaitReply(w.t, w.c, "qbuf=1048576 ", "CLIENT", "LIST")
+			c.Close()
+			awaitReply(w.t, w.c, "connected_clients:2", "INFO", "clients")
+			return repeat(1, 1, "SRANDMEMBER", "set", -100_000)
+		}},
 		"torn requests": {400, func(workload, int) []byte {
 			return testenv.AppendCommand(nil, "ECHO", megabyte[:200_001])[:200_000]
 		}},
