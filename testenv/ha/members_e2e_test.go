@@ -218,3 +218,20 @@ func TestCheckFollowsSlotsAsClient(t *testing.T) {
 	op.ask(misleading, "CONFIG", "SET", "cluster-announce-client-port", op.Servers[0].Port())
 	op.fails("are sent to server "+op.Servers[0].Addr+", which is not server "+misleading.Addr, "check")
 }
+
+// TestMovedReplicaIsMetByItsPrimary gives a node other ports while no sentinel could introduce it.
+func TestMovedReplicaIsMetByItsPrimary(t *testing.T) {
+	t.Parallel()
+	op, c := startRecordedCluster(t, 2)
+	other := c.Shards[1].Settle(t)
+	moved, gone := op.Servers[1], op.Servers[2]
+	id := op.ask(gone, "CLUSTER", "MYID")
+	op.ask(gone, "CLUSTER", "SAVECONFIG")
+	op.check(op.Kill(syscall.SIGKILL, op.Sentinels...))
+	op.check(op.Kill(syscall.SIGKILL, moved, gone))
+	op.check(os.Rename(op.file(gone, "nodes.conf"), op.file(moved, "nodes.conf")))
+	op.check(op.Configure(moved, fmt.Sprint("cluster-port ", testenv.Port(t))))
+	op.check(op.Start(moved))
+	op.awaitReply(other, id+" "+moved.Addr, "CLUSTER", "NODES")
+	op.awaitReply(moved, other.Addr, "GET", highKey)
+}

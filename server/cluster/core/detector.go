@@ -199,7 +199,7 @@ func (d *detector) judge() {
 func (d *detector) judgeCoverage() {
 	served := 0
 	for _, m := range d.n.members {
-		if !m.is(wire.Failed) {
+		if !m.is(wire.Failed | wire.NoAddress) {
 			served += m.slotCount
 		}
 	}

@@ -32,7 +32,7 @@ func (s *membership) tick() {
 	maps.DeleteFunc(s.bans, func(_ string, untilMs clock.Instant) bool { return untilMs < now })
 	for _, m := range slices.Backward(n.members) { // Going backward makes it safe to drop members.
 		oneSided := m.out != nil && m.out.up && m.in == nil && now.MsSince(max(m.inboundLostMs, m.metMs)) > s.handshakeMs()
-		replaced := m.is(wire.NoAddress) || m.displaced && m.failing()
+		replaced := (m.is(wire.NoAddress) || m.displaced) && m.failing()
 		switch {
 		case m.is(wire.Handshake):
 			if now.MsSince(m.createdMs) > s.handshakeMs() {
@@ -42,6 +42,8 @@ func (s *membership) tick() {
 			}
 		case n.settings.Strict && replaced && m.slotCount == 0:
 			n.note(Notice, "Node %s is forgotten, as another one has taken its address", m)
+			s.drop(m)
+		case m.isUnplaced() && m.is(wire.Replica): // Its shard has a new primary; see relocate.
 			s.drop(m)
 		case n.settings.Strict && !n.directory.mayReintroduce(m):
 		case oneSided && m.is(wire.ReadsRepeatedMeet) && !m.failing() && now > s.bannedUntilMs:
@@ -204,6 +206,7 @@ func (s *membership) moved() {
 	if n := s.n; n.settings.Endpoint.IP == "" {
 		n.note(Notice, "This node no longer has the address %s.", n.myself.IP)
 		n.myself.IP, n.changed = "", true
+		s.relocate()
 	}
 }
 
@@ -272,7 +275,7 @@ func (s *membership) readGossip(sender *member, gossip []wire.Gossip) {
 		if m.pingSentMs == 0 && len(m.reports) == 0 && pongMs <= n.now.Ms+clockSkewMs {
 			m.pongMs = max(m.pongMs, pongMs) // Trusting another node's pong saves most pings.
 		}
-		if m.failing() {
+		if m.failing() || m.isUnplaced() {
 			s.move(m, g.Address)
 		}
 	}

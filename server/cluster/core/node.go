@@ -80,6 +80,9 @@ func New(nowMs clock.Instant, settings Settings, file *nodesfile.File, seed uint
 	} else {
 		n.restore(file)
 		n.note(Notice, "Starting as node %s from the cluster config file", n.myself.id)
+		if isElsewhere(settings.Endpoint, n.myself.Endpoint) {
+			n.membership.relocate()
+		}
 	}
 	n.myself.flags |= capabilities
 	n.configure(settings)

@@ -21,6 +21,10 @@ func (n *Node) buildView() *topology.View {
 			ID: m.id, ShardID: m.shard, Endpoint: m.Endpoint, Replica: m.is(wire.Replica), Failed: m.is(wire.Failed),
 			Offset: m.offset, Slots: m.slots,
 		}
+		if m.isUnplaced() {
+			v.Unplaced.Join(&m.slots)
+			node.Slots, node.Failed = topology.Slots{}, true
+		}
 		m.shown, v.Nodes = node, append(v.Nodes, node)
 	}
 	for _, m := range n.members {

@@ -25,6 +25,7 @@ const (
 // Error replies that only the nodes of a strict cluster give.
 const (
 	errUnsettled     = resp.Error("CLUSTERDOWN This node does not know at the moment who serves its slots")
+	errNoAddresses   = resp.Error("CLUSTERDOWN This node does not know yet where the others are: ask another node")
 	errNoData        = resp.Error("CLUSTERDOWN This replica has no copy of its primary's data yet")
 	errMayBeReplaced = resp.Error("CLUSTERDOWN This primary may have been replaced: ask another node")
 )

@@ -89,7 +89,11 @@ func (r *Router) mayWait(n int, err error) bool {
 
 // unsettled reports whether commands on a slot cannot be routed at the moment.
 func (r *Router) unsettled(n int) bool {
-	return r.strict != nil && r.strict.Unsettled != nil && r.strict.Unsettled.Has(n)
+	if r.strict == nil || r.strict.Unsettled == nil || !r.strict.Unsettled.Has(n) {
+		return false
+	}
+	// A slot whose owner stays without an address is refused like one without an owner.
+	return !r.view.Unplaced.Has(n) || !r.strict.Overdue.Has(n)
 }
 
 // whyUnsettled returns the error for slot n, which this node can neither serve nor redirect.
@@ -143,9 +147,14 @@ func (r *Router) routeKeyless(c *engine.Call) error {
 }
 
 // vouchForView returns an error if this node's view of the cluster, as CLUSTER SLOTS shows it, would send clients to
-// this node although it does not serve them. The clients then ask another node, which may know the new primary.
+// this node although it does not serve them. The clients then ask another node, which may know the new primary. A view
+// that lacks addresses is held back while they may be about to come, since clients would keep its gaps.
 func (r *Router) vouchForView() error {
-	switch {
+	switch lacksAddresses := !r.view.Unplaced.Empty(); {
+	case lacksAddresses && r.server.States.Any(state.Loading):
+		return errNoAddresses
+	case lacksAddresses && r.strict.Overdue.Empty():
+		return errUnsettled
 	case r.view.Myself.Slots.Empty() || r.server.States.Any(state.Loading):
 		return nil
 	case r.server.States.Any(state.Replica):

@@ -58,7 +58,7 @@ func (s *Shard) ask(q *slotmap.Question) {
 
 func (s *Shard) primaryOf(shard string) *topology.Node {
 	for _, n := range s.Router.View().Nodes {
-		if n.ShardID == shard && !n.Replica {
+		if n.ShardID == shard && !n.Replica && n.IP != "" {
 			return n
 		}
 	}

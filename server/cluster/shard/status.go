@@ -30,7 +30,11 @@ func (s *Shard) Status() routing.ShardStatus {
 	st.Ranges, st.Owned = m.Owned.Ranges(), m.Owned.Len()
 	st.Synced = !syncing
 	st.Prepared = m.Prepared.Len()
-	st.Unsettled = s.unsettled.overdue.Len()
+	for n := range s.unsettled.overdue.All() {
+		if !s.Router.View().Unplaced.Has(n) { // The sentinels name a missing address as a gap in the bus.
+			st.Unsettled++
+		}
+	}
 	st.Superseded = s.kept().Len()
 	st.Exporting, st.Importing = s.moving()
 	for _, cl := range s.Engine.Repl.Replicas() {

@@ -59,6 +59,7 @@ func (u *unsettled) expire(nowMs clock.Instant) (changed bool) {
 // undecided computes, from s.seen, the slots that this node can neither serve nor redirect for now.
 func (s *Shard) undecided() *slot.Set {
 	c, slots := &s.seen, new(slot.Set)
+	slots.Join(&c.view.Unplaced)
 	if c.m == nil { // Without a slot map, the cluster view may still show slots whose data is lost.
 		slots.Join(&c.view.Myself.Shard().Slots)
 		return slots

@@ -55,6 +55,8 @@ type View struct {
 	Nodes []*Node
 	// OK is false while the cluster is down.
 	OK bool
+	// Unplaced are the slots of a strict cluster whose owner has no known address. No node is shown with them.
+	Unplaced Slots
 
 	// Migrating and Importing hold the slots that Myself's shard is moving key by key, with the node at the other end.
 	Migrating, Importing map[int]*Node
