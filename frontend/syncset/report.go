@@ -63,6 +63,11 @@ type Report struct {
 	// otherwise 0.
 	Unprotected int64
 
+	// Absence is zero unless Last is a choice.
+	Absence Absence
+	// WroteMs is a Unix time shortly before this process got the write at Stake, or 0 if that is not known.
+	WroteMs int64
+
 	// Stopped is set while the data id (see Data) is the one that the server saved at a clean shutdown. The data is then
 	// exactly what the server had when it stopped, and not an earlier snapshot.
 	Stopped bool
@@ -123,6 +128,12 @@ func (r Report) String() string {
 	if r.Unprotected > 0 {
 		text += " unprotected=" + strconv.FormatInt(r.Unprotected, 10)
 	}
+	if r.Absence != (Absence{}) {
+		text += " absence=" + r.Absence.String()
+	}
+	if r.WroteMs != 0 {
+		text += " wrote=" + strconv.FormatInt(r.WroteMs, 10)
+	}
 	if r.Stopped {
 		text += " stopped=true"
 	}
@@ -165,7 +176,7 @@ func ParseReport(text string) (Report, error) {
 		TakesHints: f["hints"] == "true", TakesChoice: f["choice"] == "true", Pristine: f["pristine"] == "true",
 		TakesSilence: f["silence"] == "true",
 	}
-	var errs [11]error
+	var errs [13]error
 	r.Min, errs[0] = strconv.Atoi(f["min"])
 	r.Pledge, errs[1] = ParseNumber(f["pledge"])
 	r.Last, errs[2] = ParseSet(f["last"])
@@ -183,6 +194,12 @@ func ParseReport(text string) (Report, error) {
 	}
 	if f["unprotected"] != "" {
 		r.Unprotected, errs[10] = strconv.ParseInt(f["unprotected"], 10, 64)
+	}
+	if f["absence"] != "" {
+		r.Absence, errs[11] = parseAbsence(f["absence"])
+	}
+	if f["wrote"] != "" {
+		r.WroteMs, errs[12] = strconv.ParseInt(f["wrote"], 10, 64)
 	}
 	if f["silent"] != "" {
 		r.Silent = strings.SplitN(f["silent"], ",", MembersMax)

@@ -88,6 +88,14 @@ func TestGoldenReport(t *testing.T) {
 	}
 }
 
+func TestReportKeepsItsDates(t *testing.T) {
+	const text = goldenReport + " absence=1,2,3 wrote=4"
+	got, err := ParseReport(text)
+	if err != nil || got.Absence != (Absence{1, 2, 3}) || got.WroteMs != 4 || got.String() != text {
+		t.Errorf("read as %v (%v)", got, err)
+	}
+}
+
 func TestReportHasOneDelayPerReplica(t *testing.T) {
 	got, err := ParseReport(goldenReport + " delays=120")
 	if err != nil || len(got.Delays) != 1 || got.Delays[0].Milliseconds() != 120 {

@@ -62,6 +62,9 @@ type Mode struct {
 	ended  syncset.Number
 	naming core.Naming
 
+	presence  core.Presence
+	lastWrite core.LastWrite
+
 	beats beats
 	// answers is nil unless the server is a replica that follows a stream in strict mode.
 	answers *answers
@@ -81,6 +84,7 @@ func (m *Mode) Open(o Options) error {
 	m.barrier = barrier.Attach(o.Engine)
 	m.history.SetHolder(repl.Holder{Run: o.RunID, Data: repl.NewID()})
 	m.rules = core.New(core.Identity(m.history.Holder()), 0)
+	m.presence = core.Started(sinceBoot() - m.filesAge())
 	if o.Config.Replicaof.Host != "" {
 		m.rules.Follow()
 		if o.Config.MinSyncReplicas > 0 {
@@ -242,6 +246,7 @@ var wireProbe = resp.AppendCommand(nil, "PING")
 // PINGs that renew the lease, and releases committed replies. It returns when it must run next, or 0. handingOver means
 // that a FAILOVER is waiting for its target.
 func (m *Mode) Step(nowMs clock.Instant, handingOver bool) (nextMs clock.Instant) {
+	m.notePresence()
 	if m.unsynced > 0 {
 		m.sendSynced()
 	}
@@ -354,6 +359,7 @@ func (m *Mode) Obey(o syncset.Order, mayLead bool) syncset.Report {
 	}
 	if choice, ok := m.rules.TakeChoice(o, m.data()); ok {
 		m.record(choice)
+		m.presence.Reset(sinceBoot())
 		m.Log.Info().Str("claim", choice.Number.String()).Msg("An operator has chosen this server's data with FORCE")
 	}
 	if (mayLead || o.Verb != syncset.Lead) && m.rules.Obey(o, m.data()) {
@@ -367,7 +373,7 @@ func (m *Mode) Obey(o syncset.Order, mayLead bool) syncset.Report {
 		m.Detach(syncset.DetachFor)
 	}
 	m.Begin()
-	return m.rules.Report(m.holdings(), m.now)
+	return m.dated(m.rules.Report(m.holdings(), m.now))
 }
 
 // rename updates the server's identity in m.rules from the replication history. The identity is the run id and the data

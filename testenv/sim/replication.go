@@ -77,6 +77,7 @@ func (s *server) replicate() {
 	if s.onlyBeats() || !s.up || s.frozen {
 		return
 	}
+	s.notePresence()
 	s.save()
 	if s.copying == nil && s.w.Now%time.Second < moment {
 		s.feed(primary.Second{})

@@ -90,6 +90,9 @@ type strictProcess struct {
 	// file is the fsynced part of the append-only file. It stays readable after this process has ended.
 	file   snapshot
 	naming strict.Naming
+
+	presence  strict.Presence
+	lastWrite strict.LastWrite
 	// syncsAt is the earliest time at which a primary's next background fsync ends.
 	syncsAt time.Duration
 	// reported is the offset in the last report to a sentinel.
@@ -175,6 +178,7 @@ func (s *server) startStrict(how restart) {
 		damaged: how == withDamage && s.size > 0 || stillDamaged, noted: noted,
 		older: s.check.f.Shape.OlderServers && s.w.Chance(3),
 	}
+	s.strict.presence = strict.Started(s.endedAt)
 	if mark := s.disk.mark; mark != nil && how != withNone {
 		s.strict.rules.Resume(*mark, s.last.place())
 	}
@@ -268,6 +272,7 @@ func (s *server) obey(word string) string {
 	if choice, ok := s.strict.rules.TakeChoice(o, s.last.place()); ok {
 		s.w.Logf("%s is chosen by %s", s.addr(), choice.Number)
 		s.emitRecord(choice)
+		s.strict.presence.Reset(s.w.Now)
 	}
 	if s.strict.rules.Obey(o, s.last.place()) {
 		s.promote()
@@ -285,6 +290,9 @@ func (s *server) obey(word string) string {
 	}
 	r := s.strict.rules.Report(s.holdings(), s.clock())
 	s.strict.reported = r.Offset
+	if !s.strict.older {
+		s.date(&r)
+	}
 	r.TakesHints = r.TakesHints && !s.strict.older
 	r.TakesSilence = r.TakesSilence && !s.strict.older
 	r.TakesChoice = r.TakesChoice && !s.strict.older
@@ -295,6 +303,27 @@ func (s *server) obey(word string) string {
 		}
 	}
 	return r.String()
+}
+
+// date adds the times of the last write and the last absence to r.
+func (s *server) date(r *syncset.Report) {
+	nowMs := wallStart.Add(s.w.Now + s.skew).UnixMilli()
+	r.WroteMs = s.strict.lastWrite.Date(r.Stake, nowMs)
+	if r.Last.IsChoice() {
+		s.notePresence()
+		r.Absence = s.strict.presence.Absence(nowMs)
+	}
+}
+
+// notePresence records that a server with chosen data is running.
+func (s *server) notePresence() {
+	switch {
+	case s.strict == nil || !s.last.place().Last.IsChoice():
+	case s.primary != "":
+		s.strict.presence.Reset(s.w.Now)
+	default:
+		s.strict.presence.Serve(s.w.Now)
+	}
 }
 
 // lead starts to lead the in-sync set that the server has accepted, once its waiting time is over.
