@@ -48,6 +48,8 @@ type registration struct {
 	probe *observe.Server
 	// templated is set if the configuration file has lost its saved state; see Config.Templated.
 	templated bool
+	// awaitsSince is when awaitsVerdict first held this sentinel back; 0 once it is registered.
+	awaitsSince time.Duration
 }
 
 // record returns the ledger's state of this primary's name, or nil if no sentinel watches it.
@@ -62,8 +64,9 @@ func (r *registration) refresh() {
 	f, p := r.fleet, r.record()
 	registered := r.registry.watches(f.Name) && !r.leaving()
 	f.Agreed = nil
-	if registered && p.ConfigEpoch >= f.Config.ConfigEpoch && !r.inConflict() {
+	if registered && p.ConfigEpoch >= f.Config.ConfigEpoch && !r.inConflict() && !r.awaitsVerdict(p) {
 		f.Agreed = p
+		r.awaitsSince = 0
 	}
 }
 
@@ -155,7 +158,10 @@ func (r *registration) run() {
 		r.probe.Ask(f.Timings.InfoPeriod)
 	}
 	r.seekPrimary()
-	if r.incarnation == 0 {
+	if r.awaitsVerdict(p) {
+		return
+	}
+	if r.incarnation == 0 || r.awaitsSince != 0 {
 		r.follow("") // The conflict may have ended while the ledger still lists this sentinel as a watcher.
 	}
 	if f.Agreed != nil || !f.Standing.Formed || r.leaving() || !r.proposer.Ready() {

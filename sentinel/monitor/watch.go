@@ -86,8 +86,9 @@ func (w *watch) run() {
 	primary, agreed := f.Primary, f.Agreed
 	// A sentinel that is out of contact cannot learn that a failover or its own REMOVE has ended, so it waits for neither.
 	deciding := (f.Failover() != nil || w.registration.leaving()) && f.Standing.InContact || w.proposer.Pending()
-	if !deciding {
+	if !deciding && !w.owner.MayOutlastChoice() {
 		w.outsiders.Follow()
+		w.adoptResumed()
 	}
 	w.registration.run()
 	if f.Primary != primary || f.Agreed != agreed {

@@ -28,6 +28,8 @@ type outage struct {
 	always bool
 	// servesOn means that the pair loses its link first, and acknowledges writes until it loses power too.
 	servesOn bool
+	// staysOn means that the pair loses only its link.
+	staysOn bool
 }
 
 func forEachOutage(t *testing.T, test func(t *testing.T, o outage)) {
@@ -59,6 +61,9 @@ func losePair(t *testing.T, o outage) *lone {
 		f.Run(6 * time.Second)
 	}
 	for _, i := range l.pair {
+		if o.staysOn {
+			break
+		}
 		f.Servers[i].saved = f.Servers[i].snapshot()
 		f.Servers[i].kill()
 		f.Nodes[i].kill()

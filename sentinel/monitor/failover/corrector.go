@@ -77,6 +77,8 @@ func (c *Corrector) needs(s *classify.Server) string {
 	switch {
 	case s.IsPrimary(), s.Alias, s.Contested, justOrdered, c.Judge.Owner.Keeps(s.Server):
 	case c.Judge.Owner.MayBeChosenElsewhere(s.Server):
+	case c.Judge.Owner.HasLostChoice(s.Server) && s.RoleEpoch > f.AgreedEpoch:
+		// The SetUpdater tells it to follow. Here it would be adopted for its epoch.
 	case !s.Informed():
 		// Wait for INFO on the new connection. Another sentinel's order may have closed the old one, and a second order would
 		// disconnect the clients again.

@@ -202,7 +202,7 @@ func (u *SetUpdater) strays(s *observe.Server) bool {
 	}
 	useful := !o.Leased() && s.MinSync > 0 && !s.Hidden && !u.Judge.Survey.Of(s).Attached
 	needed := o.Agreed.Set.Index(s.Report.Run) >= 0 || useful || fo == nil && o.CouldJoin(s)
-	return needed && (s.OrderedAt == 0 || f.Timer.Due(s.OrderedAt+orderAgain))
+	return (needed || o.HasLostChoice(s)) && (s.OrderedAt == 0 || f.Timer.Due(s.OrderedAt+orderAgain))
 }
 
 // gather tells s to replicate from the primary of the in-sync set, if it does not yet. The in-sync set is the authority

@@ -77,11 +77,15 @@ func isChosenSource(source, other *syncset.Report) bool {
 }
 
 // MayBeChosenElsewhere is like [Owner.IsChosenElsewhere], but is also true while the report that would tell is on its
-// way. A server that returns answers INFO first.
+// way. A server that returns answers INFO first. The same goes for servers to which this group's choice may lapse.
 func (o *Owner) MayBeChosenElsewhere(server *observe.Server) bool {
+	unheard := server.Role == observe.RolePrimary && o.Promised() && o.awaitsReport(server)
+	return unheard || o.IsChosenElsewhere(server) || o.mayHaveResumed(server)
+}
+
+func (o *Owner) awaitsReport(server *observe.Server) bool {
 	outdated := !server.Reported() || server.ReportAsked+syncset.Lease < server.InfoAsked
-	expected := o.Promised() && o.of(server) != nil && !server.WithholdsReport
-	return server.Role == observe.RolePrimary && outdated && expected || o.IsChosenElsewhere(server)
+	return outdated && o.of(server) != nil && !server.WithholdsReport
 }
 
 // IsPassedOver reports whether server is still in strict mode, although the primary's choice has ended that. It is

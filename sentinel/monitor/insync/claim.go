@@ -55,6 +55,9 @@ func (v *Situation) Canvass(force bool, leader *Server) (c ledger.Canvass, obsta
 		return c, warning.SyncWaits.With(listed(r.missing))
 	case force:
 		c.Doubt = v.forceDoubt(&r, leader)
+	case v.mustEndChoice() && (base.Primary().Run == v.Primary.Report.Run || len(base.Members) == 0):
+		c.Incumbent = v.Primary.Report.Run
+		c.Forced, c.Doubt = true, lapseDoubt
 	case len(base.Members) == 0 && v.Agreed.InForce():
 		c.Doubt = "no server has the data of the last set"
 	case len(r.forgetful) > 0:

@@ -18,7 +18,8 @@
 //   - A stake is the position of a server's last write under a set, a write that it may be the only one to have. The
 //     server refuses a full sync that lacks its stake until it is told to yield. Without FORCE, a claim does not choose
 //     a new primary that lacks the stake of a server that answers.
-//   - A choice is a forced claim for one primary that goes on outside strict mode. It has no sets.
+//   - A choice is a forced claim for one primary that goes on outside strict mode. It has no sets. It lapses if that
+//     primary is away while the others resume.
 //   - A witness is a member that has provably kept its data, and so has every acknowledged write.
 //   - A primary is stranded if it answers the sentinels but cannot commit, typically because its replicas cannot reach
 //     it, while enough other servers could form a set. It then counts as down.

@@ -15,8 +15,12 @@ import (
 // above it.
 func (v *Situation) overrule() {
 	var list []*Server
+	lapsed := v.lapsedChoice()
 	for n := range v.Servers {
 		s := &v.Servers[n]
+		if s.Report.Ancestry.Bypasses(s.Report.Last.Number, lapsed) {
+			continue
+		}
 		outranked := v.find(func(t *Server) bool { return v.outranks(t, s) }) != nil
 		if !v.isChosen(s.Report.Run) && (outranked || v.undoesRelease(s)) {
 			list = append(list, s)

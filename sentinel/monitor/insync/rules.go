@@ -203,10 +203,13 @@ func (v *Situation) Outbid() bool { return v.top().Claim().Above(v.Agreed.Top().
 
 // MustClaim reports whether the group has to claim the right to issue in-sync sets anew. That is so if a server knows a
 // higher claim, or an in-sync set that the ledger lacks; if no member that could be promoted answers; or if the fleet
-// has to go back to a non-member's data ([Situation.survivor]).
+// has to go back to a non-member's data ([Situation.survivor]). A claim also ends a choice that has lapsed.
 func (v *Situation) MustClaim() bool {
 	mayLead := func(s *Server) bool { return s.Answers && v.Electable(s) && !s.Shunned && !v.isOvertaken(s) }
 	if v.Outbid() || v.behind() || v.find(mayLead) == nil {
+		return true
+	}
+	if v.mustEndChoice() {
 		return true
 	}
 	s := v.survivor()
