@@ -8,6 +8,7 @@ import (
 	"valkey/frontend/command"
 	"valkey/frontend/session"
 	"valkey/sentinel/admission"
+	"valkey/sentinel/ledger"
 )
 
 // admitter connects the pure admission controller to the sentinel: it classifies commands for the controller, and
@@ -31,6 +32,9 @@ func (a *admitter) kind(cl *session.Client, e *command.Entry[handler], args [][]
 		return admission.Other
 	}
 	if asksForAddress(e) {
+		if a.HasJustWoken(a.s.now()) && cl.SentinelID() == "" && slices.ContainsFunc(a.s.ledger.Primaries(), runsAlone) {
+			return admission.Unchecked
+		}
 		if a.s.readsConsistently(cl) && a.namesAddress(args) {
 			return admission.Confirmed
 		}
@@ -46,6 +50,9 @@ func (a *admitter) kind(cl *session.Client, e *command.Entry[handler], args [][]
 	}
 	return admission.Other
 }
+
+// runsAlone reports whether FORCE has chosen the server of p, and no other sentinel has returned to it.
+func runsAlone(p *ledger.Primary) bool { return p.Sync.Set.IsChoice() && len(p.Watchers) == 1 }
 
 // asksForAddress reports whether a command is one by which clients find their servers.
 func asksForAddress(e *command.Entry[handler]) bool {

@@ -22,6 +22,9 @@ const (
 	// Premature is a CKQUORUM, FAILOVER, PAUSE or RESUME that would fail only because the group cannot decide yet; see
 	// LacksOnlyGroup.
 	Premature
+	// Unchecked is an address query, while [Controller.HasJustWoken], that the group cannot vouch for: FORCE has left this
+	// sentinel alone, and only the servers can show that the others have resumed.
+	Unchecked
 )
 
 // Verdict is the controller's decision on a command.
@@ -91,6 +94,8 @@ func (c *Controller[C]) Admit(now time.Duration, client C, kind Kind) Verdict {
 		return c.hold(client, c.pauseEnd)
 	case kind == Address && c.confirmed < c.catchUp.question && now < c.catchUp.until:
 		return c.hold(client, c.catchUp.until)
+	case kind == Unchecked && c.HasJustWoken(now):
+		return c.hold(client, c.catchUp.until)
 	case kind == Confirmed:
 		return c.admitConfirmed(now, client)
 	case kind == Premature && now < c.groupDue:
@@ -99,6 +104,9 @@ func (c *Controller[C]) Admit(now time.Duration, client C, kind Kind) Verdict {
 	delete(c.waits, client)
 	return Pass
 }
+
+// HasJustWoken reports whether a member's start or stall was less than CatchUpMax ago.
+func (c *Controller[C]) HasJustWoken(now time.Duration) bool { return now < c.catchUp.until }
 
 // Paused reports whether a CLIENT PAUSE is in force.
 func (c *Controller[C]) Paused(now time.Duration) bool { return now < c.pauseEnd }

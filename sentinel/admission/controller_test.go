@@ -191,3 +191,12 @@ func TestStallHoldsAddressesAfterARemoval(t *testing.T) {
 		t.Errorf("the verdict is %v", got)
 	}
 }
+
+func TestLoneSentinelDoesNotConfirmItself(t *testing.T) {
+	b := inGroup()
+	b.Started(b.now, true)
+	b.send("c", admission.Unchecked)
+	b.answer(1, true)
+	b.run(time.Hour)
+	b.want(t, "c", admission.Pass, admission.CatchUpMax)
+}

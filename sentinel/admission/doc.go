@@ -11,7 +11,8 @@
 //
 // "The group confirms" is a read barrier: the group says that everything agreed when it was asked is applied here. Each
 // request for such a barrier is called a question, and is numbered. A waiting command needs the answer to any question
-// asked after it arrived, so all commands that arrive within one step share a question.
+// asked after it arrived, so all commands that arrive within one step share a question. A sentinel that FORCE has
+// left alone would confirm itself at once, so its clients wait the whole 500 ms.
 //
 // A held command is not queued. Its client is released when something has changed, and the command goes through
 // [Controller.Admit] again.
