@@ -130,7 +130,12 @@ func chooseHistory(s *site) {
 	s.app.model = shared
 	s.app.work()
 	chosen := s.primary(firstShard)
+	// The survivor would give way to a pair that serves, so it returns while that is down again.
+	s.stop(pair[:2]...)
+	s.stop(b.server)
+	s.stop(a.server)
 	s.start(survivor.server, survivor.sentinel)
+	s.start(pair...)
 	for _, sentinel := range s.sentinels() {
 		s.awaitReply(sentinel, survivor.Name, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", firstShard)
 		s.awaitReply(sentinel, s.page.span("sync-diverged"), "SENTINEL", "CKQUORUM", firstShard)
