@@ -235,9 +235,9 @@ func TestStaysListedWhereSentinelsMayNotKnowIt(t *testing.T) {
 	s, own := New(Identity{Run: "c"}, 1), Data{Last: set(5, 2, "a", "c"), Offset: 100}
 	want(t, "a primary that has never had a set", s.StaysListed(Data{}, own), staysListed)
 	want(t, "another history", s.StaysListed(Data{Last: set(6, 1, "x", "y")}, own), staysListed)
-	want(t, "an older copy of this history", s.StaysListed(Data{Last: set(5, 1, "a", "c")}, own), 0)
-	own.Empty = true
-	want(t, "with nothing to keep", s.StaysListed(Data{}, own), 0)
+	want(t, "an older copy of this history", s.StaysListed(Data{Last: set(5, 1, "a", "c")}, own), staysListed)
+	want(t, "a shorter copy of this set", s.StaysListed(Data{Last: own.Last, Offset: 90}, own), staysListed)
+	want(t, "a copy that it takes", s.StaysListed(own, own), 0)
 }
 
 func TestBeatsRenewTheLeaseOfASlowMember(t *testing.T) {

@@ -260,11 +260,11 @@ func (s *Server) Welcomes(offered, own Data) bool {
 const staysListed = 3 * time.Second / 2
 
 // StaysListed returns how long a replica keeps its link open after it has refused a full sync, so that it appears in
-// the primary's INFO. If the primary has another history, or has never had an in-sync set, its sentinels may have no
-// other way to learn of this replica.
+// the primary's INFO. Its sentinels may have no other way to learn of this replica: the primary's data may not name
+// it, or only by an address that it no longer has.
 func (s *Server) StaysListed(offered, own Data) time.Duration {
 	mayBeUnknown := offered.Promised() || offered.Last.Number.IsZero()
-	if mayBeUnknown && s.Diverges(offered, own) {
+	if mayBeUnknown && !s.Welcomes(offered, own) {
 		return staysListed
 	}
 	return 0
