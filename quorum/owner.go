@@ -24,3 +24,12 @@ func ReadOwner(fsys vfs.FS, dir string) (o Owner, ok bool) {
 	}
 	return core.OwnerOf(state)
 }
+
+// Discard empties the log in dir, so that its owner starts without a group.
+func Discard(fsys vfs.FS, dir string) error {
+	disk, _, err := openLog(fsys, dir, "nobody") // The log of another myid starts afresh.
+	if err != nil {
+		return err
+	}
+	return disk.close()
+}

@@ -160,6 +160,39 @@ func TestTemplateWithPinnedID(t *testing.T) {
 	}
 }
 
+// TestCopiedLogIsDiscarded restarts members with their ids and logs. Only a new address together with other servers
+// shows a copy.
+func TestCopiedLogIsDiscarded(t *testing.T) {
+	t.Parallel()
+	all, line := group(t, 3)
+	other := fmt.Sprintf("sentinel monitor m 127.0.0.1 %d 2", newInstance(t, 0).port)
+	groupID := func(s *subject) string { return field(s.client().Do("SENTINEL", "QUORUM", "STATUS"), "group-id") }
+	original := groupID(all[0])
+	var ids []string
+	for _, s := range all {
+		s.await("SENTINEL HISTORY m", "127.0.0.1:"+strings.Fields(line)[4])
+		ids = append(ids, "sentinel myid "+s.MyID())
+	}
+	for _, s := range all {
+		s.shutDown()
+	}
+	for i, c := range []struct {
+		name, line string
+		port       int
+		keeps      bool
+	}{
+		{"a sentinel that has moved", line, testenv.Port(t), true},
+		{"an outdated template", other, all[1].port, true},
+		{"a copy", other, testenv.Port(t), false},
+	} {
+		s := startIn(t, vfs.OS{}, filepath.Dir(all[i].file), c.port, c.line, ids[i])
+		if got := groupID(s); (got == original) != c.keeps {
+			t.Errorf("%s is in the group %q, and was in %q", c.name, got, original)
+		}
+		s.shutDown()
+	}
+}
+
 // TestForceNeedsNoMajority runs FAILOVER FORCE with only one of three sentinels left.
 func TestForceNeedsNoMajority(t *testing.T) {
 	t.Parallel()

@@ -14,6 +14,9 @@ import (
 // been overwritten from a template since the last run. Such a template may include the id, as Helm charts do.
 func (s *Sentinel) identify() {
 	f := s.config.Sentinel
+	if err := s.discardCopiedLog(); err != nil {
+		s.log.Warn().Err(err).Msg("Cannot empty the group's log") // Opening the log fails likewise, and handles the cause.
+	}
 	if f.MyID == "" {
 		former := s.formerID()
 		f.MyID, s.templated = cmp.Or(former, shell.RandomID()), former != ""
@@ -36,23 +39,28 @@ func (s *Sentinel) folder() string { return s.config.File + ".quorum" }
 // counts only if its owner had this sentinel's address, and was not a lone sentinel on loopback, as in a fresh image.
 func (s *Sentinel) formerID() string {
 	owner, ok := quorum.ReadOwner(s.fs, s.folder())
-	host, port, err := net.SplitHostPort(owner.Addr)
+	host, _, err := net.SplitHostPort(owner.Addr)
 	if !ok || err != nil {
 		return ""
 	}
-	g, ip := s.global(), net.ParseIP(host)
-	sameHost := host == g.AnnounceIP || g.AnnounceIP == "" && isLocal(ip)
-	samePort := port == strconv.Itoa(cmp.Or(g.AnnouncePort, g.Port))
-	if ip.IsLoopback() && owner.Members < 2 {
+	if net.ParseIP(host).IsLoopback() && owner.Members < 2 {
 		return ""
 	}
-	if !sameHost || !samePort {
+	if !s.hasAddress(owner.Addr) {
 		s.log.Warn().Str("dir", s.folder()).Str("owner", owner.Addr).
 			Msg("The configuration file has no myid, and the group's log belongs to another address: taking a new id")
 		return ""
 	}
 	s.log.Info().Str("dir", s.folder()).Msg("The configuration file has no myid: keeping the one of the group's log")
 	return owner.ID
+}
+
+// hasAddress reports whether this sentinel would announce the given host:port.
+func (s *Sentinel) hasAddress(address string) bool {
+	g := s.global()
+	host, port, _ := net.SplitHostPort(address) // A malformed address has no port that could match.
+	sameHost := host == g.AnnounceIP || g.AnnounceIP == "" && isLocal(net.ParseIP(host))
+	return sameHost && port == strconv.Itoa(cmp.Or(g.AnnouncePort, g.Port))
 }
 
 // isLocal reports whether an address is one of this machine's.

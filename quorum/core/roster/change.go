@@ -107,6 +107,15 @@ func (r *Roster) ApplyChange(cc *pb.ConfChangeV2, conf *pb.ConfState, report fun
 	r.Conf = conf
 }
 
+// Preview applies the entry e to the members if it admits, moves or removes one. It is for reading a log without raft,
+// so it leaves Conf as it is.
+func (r *Roster) Preview(e *pb.Entry) {
+	var cc pb.ConfChange
+	if e.GetType() == pb.EntryConfChange && proto.Unmarshal(e.GetData(), &cc) == nil {
+		r.ApplyChange(cc.AsV2(), r.Conf, func(pb.ConfChangeType, *Member) {})
+	}
+}
+
 func (r *Roster) inherit(from *Member, addr string) {
 	if r.Trusts(from.Addr) {
 		r.Trust(addr)
