@@ -181,6 +181,10 @@ func (m *Monitor) heard(ev HelloHeard) {
 	h.Direct = ev.Link == 0
 	var via *classify.Server
 	if ok && l != nil && l.Server() != nil {
+		l.Server().Overhear(h)
+		if l.Server().IsMentioned() {
+			return
+		}
 		host := m.watches[l.Server().Fleet.Name]
 		via = host.survey.Of(l.Server())
 		host.dropForeign(via, h)

@@ -285,6 +285,7 @@ func (w *watch) setScript(path *string, value string) error {
 func (w *watch) setCredential(credential *string, value string) {
 	*credential = value
 	w.registration.dropProbe()
+	w.fleet.Mention(nil)
 	for s := range w.fleet.Servers {
 		s.Reconnect()
 	}

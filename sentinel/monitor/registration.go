@@ -200,6 +200,10 @@ func (r *registration) seekPrimary() {
 	if !f.Timer.Due(s.UpSince() + 2*f.Timings.PublishPeriod) {
 		return
 	}
+	// A copy of a replica's folder still follows the original's primary, whose sets this group would take over.
+	if _, isLed := s.OtherPrimary(); isLed && s.MinSync > 0 {
+		return
+	}
 	if up := f.Inspect(s.Upstream); up != nil && up.Role == observe.RolePrimary && up.ReplID == s.ReplID {
 		up.Reveal()
 	}

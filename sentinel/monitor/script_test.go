@@ -206,6 +206,8 @@ func (e *stage) sent(a Send) {
 	case "FAILOVER":
 		e.handingOver = ""
 		e.queue = append(e.queue, Reply{Link: a.Link, Seq: a.Seq, Text: "OK"})
+	case "SLAVEOF": // `info report` sets the answer to strict mode's orders.
+		e.queue = append(e.queue, Reply{Link: a.Link, Seq: a.Seq, Text: cmp.Or(e.infos["report "+addr], "OK")})
 	case "PUBLISH":
 		e.queue = append(e.queue, Reply{Link: a.Link, Seq: a.Seq, Text: cmp.Or(e.infos["publish "+addr], "OK")})
 	case "SCRIPT":

@@ -284,7 +284,7 @@ func (w *watch) admits(h observe.Hello, via *classify.Server) bool {
 // s: it comes from another fleet's sentinel, and names s or the primary of s as its primary.
 func (w *watch) dropForeign(s *classify.Server, h observe.Hello) {
 	f, head := w.fleet, s.Addr
-	if !s.Attached || s.IsPrimary() || s.Hidden {
+	if !s.Attached && !s.LedElsewhere || s.IsPrimary() || s.Hidden {
 		return
 	}
 	if s.Role == observe.RoleReplica {

@@ -102,7 +102,15 @@ var (
 var (
 	SyncWaits = declare(blocks, "sync-waits", "strict mode waits for <servers>, which may have acknowledged writes",
 		"start them or mend the network to them; SENTINEL RESET forgets a former replica; SENTINEL FAILOVER ... FORCE "+
-			"continues without them, and may lose writes")
+			"continues without them, and may lose writes, or makes a copy of their files a fleet of its own")
+	SyncCopy = declare(blocks, "sync-copy", "the data seems to be a copy from <servers>, which run apart from this "+
+		"fleet and are left alone", "check which fleet these sentinels are meant to watch; SENTINEL FAILOVER <name> "+
+		"FORCE here makes the copy a fleet of its own, and does not touch them")
+	SyncOtherGroup = declare(blocks, "sync-other-group", "<server> is a replica of <address>, which other sentinels "+
+		"lead under another name", "to make a copy a fleet of its own, stop that server, delete its replicaof line, send "+
+		"SENTINEL RESET to the other sentinels, and start it")
+	SyncListens = declare(blocks, "sync-listens", "the data names <servers>, and this sentinel first listens whether "+
+		"another group leads them", wait)
 	SyncTooFew = declare(blocks, "sync-too-few", "strict mode needs <n> replicas, and <m> can be in sync",
 		"start more, with min-sync-replicas set and a replica-priority above 0; or set it to 0 on those that run, and "+
 			"leave strict mode with SENTINEL FAILOVER ... FORCE")
@@ -307,6 +315,7 @@ func Kinds() []*Kind {
 		Paused, BudgetSpent, UnfitTarget, OlderMembers,
 		SyncWaits, SyncTooFew, SyncStalled, SyncUnserved, SyncUnfit, SyncOlderSentinel, SyncDiverged, SyncDoubt,
 		SyncDamaged, SyncNoSpare, SyncSlow, SlowPrimary, SlowPrimaryLeaves, PriorityRestored, FailoverWaits, NoLiveness,
+		SyncCopy, SyncOtherGroup, SyncListens,
 		ShardUnserved, ShardUnprotected, SlotsUnowned, SlotsContested, SlotsUnsettled, SlotsSuperseded,
 		ShardMisconfigured, BusGap, ShardUnwatched, OtherShard,
 		SetAside, CannotSetAside,

@@ -68,8 +68,12 @@ type Class struct {
 	// restarted with it.
 	Attached bool
 	// Contested is set for a server that seems to belong to another fleet (see Attached), until that fleet's sentinels, if
-	// any, have had time to publish hellos on it. It is not reconfigured meanwhile.
+	// any, have had time to publish hellos on it. It is not reconfigured meanwhile. Package insync also sets it for a
+	// server that belongs to a copy of the fleet, or may.
 	Contested bool
+	// LedElsewhere is set for a server in strict mode that a living group leads as part of a fleet with another name and
+	// another primary. Its data may be a copy of this fleet's, so its history does not matter.
+	LedElsewhere bool
 	// KeepsOtherData is set for a replica in strict mode whose link is down and which has data of another history. It may
 	// belong to another fleet and refuse every full sync, so no sentinel is discovered through it, whichever primary it
 	// follows.
@@ -85,7 +89,7 @@ type Server struct {
 // CarriesHellos reports whether this sentinel may publish hellos on s, and discover other sentinels through it.
 func (s *Server) CarriesHellos() bool {
 	firstContact := s.IsPrimary() && s.InfoAt == 0
-	return firstContact || s.Identified() && !s.Stranger && !s.KeepsOtherData
+	return firstContact || s.Identified() && !s.Stranger && !s.KeepsOtherData && !s.LedElsewhere
 }
 
 // classify computes a server's class. It needs v.Histories.
@@ -111,6 +115,7 @@ func (v *Survey) classify(s *observe.Server) Server {
 	c.Contested = c.Attached && !f.Timer.Due(max(s.UpSince(), s.UpstreamSince)+2*f.Timings.PublishPeriod)
 	c.KeepsOtherData = s.MinSync > 0 && heard && !isPrimary && !s.LinkUp && s.Keys > 0 && v.Excludes(s)
 	c.Alias = s.RunID != "" && s.RunID == f.Current().RunID
+	c.LedElsewhere = s.MinSync > 0 && !c.Follows && !c.Alias && v.isLedElsewhere(s)
 	c.Proof = c.Lineage
 	if f.Agreed != nil {
 		v.classifyByLedger(s, &c)
@@ -179,6 +184,16 @@ func (v *Survey) isStranger(s *observe.Server) bool {
 	}
 	unrelated := v.Excludes(s) || len(v.Histories) == 0 && f.Primary.ReplID == ""
 	return s.InfoAt != 0 && unrelated && !f.Includes(s.Upstream) && (!s.IsPrimary() || f.PrimaryRestarted())
+}
+
+// isLedElsewhere reports whether another group announces a primary on s that is not this fleet's. A group that watches
+// this very fleet under another name does not count: it is heard on the primary too, or s is an agreed member.
+func (v *Survey) isLedElsewhere(s *observe.Server) bool {
+	f := v.fleet
+	theirs, isLed := s.OtherPrimary()
+	_, isShared := f.Current().OtherPrimary()
+	isMember := f.Agreed != nil && f.Agreed.Sync.Set.Index(s.RunID) >= 0
+	return isLed && !isShared && !isMember && !f.Same(theirs, f.Address())
 }
 
 // linkedLately is how long a replica's link may have been down for the replica to count as recently connected. It is

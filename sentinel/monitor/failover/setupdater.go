@@ -200,7 +200,8 @@ func (u *SetUpdater) strays(s *observe.Server) bool {
 	if follows || told || handsOver || beingPromoted || s.Report.Run == primary.Report.Run || !s.Informed() {
 		return false
 	}
-	useful := !o.Leased() && s.MinSync > 0 && !s.Hidden && !u.Judge.Survey.Of(s).Attached
+	class := u.Judge.Survey.Of(s)
+	useful := !o.Leased() && s.MinSync > 0 && !s.Hidden && !class.Attached && !class.Contested
 	needed := o.Agreed.Set.Index(s.Report.Run) >= 0 || useful || fo == nil && o.CouldJoin(s)
 	return (needed || o.HasLostChoice(s)) && (s.OrderedAt == 0 || f.Timer.Due(s.OrderedAt+orderAgain))
 }

@@ -104,14 +104,15 @@ func (o *Owner) Update() {
 			s.ForgetReports()
 		}
 	}
-	if o.Active {
-		o.Group = o.groupID()
-		o.list()
-		o.watchMembers(o.Agreed.Set)
-		o.watchMembers(o.Newest())
-		o.watchLease()
-		o.watchOutage()
+	if !o.Active {
+		f.Mention(nil)
+		return
 	}
+	o.Group = o.groupID()
+	o.list()
+	o.watchMembers()
+	o.watchLease()
+	o.watchOutage()
 }
 
 // groupID returns the value for Situation.Group, which is kept up to date only while the Owner is active.
@@ -131,7 +132,9 @@ func (o *Owner) list() {
 		}
 		s := Server{Addr: c.Addr, AOF: c.AOF, Optional: c.Hidden, Shunned: c.Priority == 0 && c.Server != f.Current()}
 		answers := c.InfoAt != 0 && c.ReportAsked != 0 && f.Now-c.ReportAsked < syncset.Lease
-		if !o.foreign(c) {
+		if c.LedElsewhere || o.mayBeCopy(c) {
+			c.Contested, s.Optional = true, true
+		} else if !o.foreign(c) {
 			s.Report, s.Answers = c.Report, answers
 		} else if answers && o.isDownstream(c) {
 			s.Unrelated = &c.Report
@@ -234,25 +237,6 @@ func (o *Owner) foreign(c *classify.Server) bool {
 func (o *Owner) isDownstream(c *classify.Server) bool {
 	via := o.fleet.Replica(c.Upstream)
 	return c.Follows || c.Role == observe.RoleReplica && via != nil && o.survey.Of(via).Follows
-}
-
-// watchMembers makes the fleet watch every member of x, including those that this sentinel has not seen in a primary's
-// INFO.
-func (o *Owner) watchMembers(x syncset.Set) {
-	f := o.fleet
-	heirs, _ := o.heirs(x)
-	for n, m := range x.Members {
-		a, ok := ledger.AddrOf(m)
-		if s := heirs[n]; s != nil {
-			c := o.Observed(s)
-			c.Named, s.Optional = true, false
-			if s.Report.Data == m.Data && c.Reported() {
-				c.Reveal()
-			}
-		} else if ok && f.Accepts(a.Host) && !f.Same(a, f.Primary.Addr) && f.Inspect(a) != nil {
-			f.Replica(a).Named = true
-		}
-	}
 }
 
 // Observed returns the classified server from which s was made. s must point into Servers.
@@ -477,6 +461,7 @@ func (o *Owner) ForceTo(a ledger.Addr) (ledger.Record, warning.Warning) {
 }
 
 func (o *Owner) claim(c ledger.Canvass, obstacle warning.Warning) (*ledger.Claim, warning.Warning) {
+	obstacle = cmp.Or(o.barToClaims(), obstacle)
 	if o.fleet.AgreedLevel < ledger.LevelStrict {
 		obstacle = warning.SyncOlderSentinel.With()
 	}
@@ -513,7 +498,9 @@ func (o *Owner) obstacle() (w warning.Warning) {
 	case o.fleet.Agreed == nil || !o.Wanted() || o.Ended():
 		return w
 	case o.MustClaim():
-		_, w = o.Claim(false)
+		if _, w = o.Claim(false); w.Kind == warning.SyncWaits {
+			return cmp.Or(o.originals(), w)
+		}
 		return w
 	case !o.lacksMembers() || o.Leased() || o.fleet.Now < o.ChangedAt+2*syncset.Lease:
 		return w

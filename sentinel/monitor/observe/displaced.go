@@ -23,9 +23,9 @@ func (f *Fleet) recordedShard() string {
 }
 
 // otherShardOf returns the fleet whose data a server's INFO shows, if the ledger has that as another shard than f.
-func (f *Fleet) otherShardOf(info *Info) *Fleet {
-	own, shown := f.recordedShard(), info.Profile.Shard.ID
-	if own == "" || shown == "" || shown == own {
+func (f *Fleet) otherShardOf(s *Server) *Fleet {
+	own, shown := f.recordedShard(), s.Profile.Shard.ID
+	if own == "" || shown == "" || shown == own || s.IsMentioned() {
 		return nil
 	}
 	return f.FleetOfShard(shown)

@@ -44,7 +44,9 @@ type Fleet struct {
 	Primary *Server
 	// Replicas includes the servers that are watched but not shown to clients (see [Server.Hidden]).
 	Replicas []*Server
-	Peers    []*Peer
+	// Mentioned are the servers that only a server's data names. They are not part of the fleet; see mentioned.go.
+	Mentioned []*Server
+	Peers     []*Peer
 	// Previous is the primary's address before the last SwitchTo.
 	Previous ledger.Addr
 	// MovedAt is when the primary's address last changed.
@@ -231,6 +233,7 @@ func (f *Fleet) DropReplicas(match func(*Server) bool) {
 func (f *Fleet) DropAll() {
 	f.DropServer(f.Primary)
 	f.DropReplicas(func(*Server) bool { return true })
+	f.Mention(nil)
 	for len(f.Peers) > 0 {
 		f.dropPeer(f.Peers[0])
 	}

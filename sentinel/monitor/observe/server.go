@@ -79,6 +79,9 @@ type Server struct {
 	deposed bool
 	// displaced is set if the last INFO from this address was that of another shard's server.
 	displaced bool
+	// overheard is the last hello of another group that this process has delivered, and overheardAt is when.
+	overheard   Hello
+	overheardAt time.Duration
 	// refusedAt is when Troubles[Ordering] was last set.
 	refusedAt time.Duration
 	// busy is set if the last reply to PING was BUSY, because a script is running.
@@ -246,7 +249,7 @@ func (s *Server) informed(r Reply, asked time.Duration) {
 		text = strings.Clone(text[:infoBytesMax])
 	}
 	s.read(text)
-	if home := f.otherShardOf(&s.Info); home != nil {
+	if home := f.otherShardOf(s); home != nil {
 		s.Info = before
 		s.handTo(home)
 		return
@@ -291,6 +294,7 @@ func (s *Server) started(isRestart bool) {
 	f := s.Fleet
 	s.StartedAt, s.StartedWithKeys = f.Now, s.Keys > 0 || s.Loading
 	if isRestart {
+		s.overheardAt = 0
 		s.Event(env.Notice, "+reboot", "")
 	}
 	if isRestart && s.IsPrimary() && f.Config.RebootDownAfter != 0 {
