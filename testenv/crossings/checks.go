@@ -21,6 +21,7 @@ const (
 	checkPanic    check = "panic"
 	checkDeath    check = "death"
 	checkDoubling check = "doubling"
+	checkTrespass check = "trespass"
 	checkSync     check = "sync"
 	checkEdit     check = "edit"
 	checkRefusal  check = "refusal"
@@ -34,7 +35,7 @@ const (
 )
 
 // grave lists the checks whose failure a busy machine cannot explain. A trial that fails one is never retried.
-var grave = []check{checkLoss, checkDoubling, checkErasure, checkDiscard, checkEquality, checkPanic}
+var grave = []check{checkLoss, checkDoubling, checkErasure, checkDiscard, checkEquality, checkTrespass, checkPanic}
 
 type failure struct {
 	check check

@@ -94,6 +94,7 @@ var events = []*event{
 		name: slotMove, worksWithoutMachine: true, happen: moveSlot,
 		fits: func(c crossing) bool { return c.mode == cluster || c.shardsAtRest() },
 	},
+	{name: copyNearby, fits: canBeCopied, happen: startCopyNearby},
 	{name: adoption, fits: crossing.shardsAtRest, happen: adopt},
 	{name: shardRemoval, fits: crossing.shardsAtRest, happen: removeShard},
 	{name: "new-machine", harm: restartsPrimary, fits: canMoveFreely, happen: replaceMachine},

@@ -54,7 +54,7 @@ func (t *trial) newServer(h *lab.Host) (*process, error) {
 }
 
 func (t *trial) addMachine() (*machine, error) {
-	host, err := t.bridge.AddHost(fmt.Sprint("machine-", len(t.machines)+1))
+	host, err := t.bridge.AddHost(fmt.Sprint(t.hostPrefix+"machine-", len(t.machines)+1))
 	if err != nil {
 		return nil, err
 	}

@@ -41,6 +41,8 @@ type trial struct {
 	access   access
 	topology topology
 	machines []*machine
+	// hostPrefix begins the names of the machines of a second fleet on the same bridge.
+	hostPrefix string
 	// copies are the machines that hold the data. The first was the primary when the fleet was last healthy.
 	copies []*machine
 	// first is the initial primary, which the trial's event targets; a [sequel] updates it. victim is the machine that
