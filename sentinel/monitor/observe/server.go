@@ -249,9 +249,10 @@ func (s *Server) informed(r Reply, asked time.Duration) {
 		text = strings.Clone(text[:infoBytesMax])
 	}
 	s.read(text)
-	if home := f.otherShardOf(s); home != nil {
+	if s.isOfOtherShard() {
+		shard := s.Profile.Shard.ID
 		s.Info = before
-		s.handTo(home)
+		s.displace(shard)
 		return
 	}
 	s.InfoText, s.displaced = text, false
