@@ -85,3 +85,20 @@ func TestAReplicaOfTheOriginalIsNoWayIntoIt(t *testing.T) {
 		t.Errorf("FORCE meets %q", why)
 	}
 }
+
+// TestACopysSetDoesNotCountBeforeItsHellos covers the first moments of a copy's server at a former replica's address.
+// Its set is the newest, so a claim would make the original follow it.
+func TestACopysSetDoesNotCountBeforeItsHellos(t *testing.T) {
+	for fellow, counts := range map[string]bool{serverA: true, serverC: false} {
+		e, w := staged(t, "m", []string{"10.0.0.2"}, func(int) string { return "role:master" + strictInfo })
+		e.report(serverB, serverB, fellow)
+		e.advance(time.Second / 2)
+		w.fleet.Agreed.Sync.Set = syncset.Set{
+			Number: syncset.Number{Round: 1, Count: 1}, Members: []syncset.Member{{Address: serverA, Run: "a", Data: "a"}},
+		}
+		e.advance(time.Second)
+		if w.owner.Outbid() != counts {
+			t.Errorf("the set with %s counts: %t", fellow, !counts)
+		}
+	}
+}
