@@ -8,8 +8,8 @@ import (
 )
 
 // A server's data names the members of its last in-sync set, and so does every copy of that data. An address from there
-// is only mentioned. Its server is asked for INFO and listened to, but is not in Fleet.Replicas, so no stage can give it
-// an order, publish on it, or name it to a client.
+// is only mentioned. Its server is asked for INFO and listened to, but is not in Fleet.Replicas, so no stage can give
+// it an order, publish on it, or name it to a client.
 
 // otherGroupLasts is how long another group counts as living after its last hello. It outlasts a restart of that group.
 const otherGroupLasts = time.Minute
