@@ -23,6 +23,11 @@ func (o *Outbox) AllowMigration() {
 // AllowsMigration reports whether the link's streams can migrate.
 func (o *Outbox) AllowsMigration() bool { return o.history.limit > 0 }
 
+// hasDataInFlight reports whether the other end has yet to acknowledge some data. That takes migration.
+func (o *Outbox) hasDataInFlight() bool {
+	return o.AllowsMigration() && o.history.sent > o.history.acknowledged
+}
+
 // Trust lets a server keep as much unacknowledged data as a front port. It is called once a client has logged in.
 func (o *Outbox) Trust() {
 	if o.AllowsMigration() {

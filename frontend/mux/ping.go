@@ -104,7 +104,7 @@ func (r *Responder) IsCutOff(unacknowledged time.Duration) bool {
 }
 
 // IsDead reports whether TCP's keepalive, which probes after the time idle, would have ended the link by now. The
-// kernel sends no probes while pongs are unacknowledged.
-func (r *Responder) IsDead(unacknowledged, idle time.Duration) bool {
-	return idle > 0 && unacknowledged > 0 && r.isCutOff && r.silence >= 2*idle
+// kernel sends no probes while pongs are unacknowledged. It would send none while data is, either.
+func (r *Responder) IsDead(o *Outbox, unacknowledged, idle time.Duration) bool {
+	return idle > 0 && unacknowledged > 0 && r.isCutOff && r.silence >= 2*idle && !o.hasDataInFlight()
 }

@@ -46,8 +46,12 @@ func TestResponder(t *testing.T) {
 		t.Error("a silent link is never cut off")
 	}
 	const idle = mux.SilenceMax / 2
-	if r.IsDead(0, idle) || r.IsDead(time.Minute, 0) || r.IsDead(time.Minute, 2*idle) || !r.IsDead(time.Minute, idle) {
+	if r.IsDead(&o, 0, idle) || r.IsDead(&o, idle, 0) || r.IsDead(&o, idle, 2*idle) || !r.IsDead(&o, idle, idle) {
 		t.Error("the link does not end when TCP's keepalive would end a connection")
+	}
+	o.AllowMigration()
+	if o.Reject(1, []byte("a reply")); r.IsDead(&o, idle, idle) {
+		t.Error("the link ends although a reply is on its way")
 	}
 	if r.Hear(now); r.IsCutOff(0) {
 		t.Error("a link that is heard again stays cut off")

@@ -197,7 +197,7 @@ func (l *Loop) watchLink(k *link) {
 	}
 	unacknowledged, _ := sockets.Unacknowledged(k.conn.fd)
 	k.isCutOff.Store(k.responder.IsCutOff(unacknowledged))
-	if k.responder.IsDead(unacknowledged, time.Duration(l.server.keepAlive.Load())) {
+	if k.responder.IsDead(&k.outbox, unacknowledged, time.Duration(l.server.keepAlive.Load())) {
 		l.dropBrokenLink(k, mux.ErrSilent)
 	} else if k.responder.Sweep(&k.outbox, l.now) {
 		l.queueLink(k)

@@ -28,7 +28,8 @@ const clientsPerTickMin = 5
 
 func (f *Front) clientCron(c *Client) {
 	now := f.Now()
-	if c.transfers() || c.Pending() > 0 { // A just-unblocked client is not idle, though its reply may be unsent.
+	// A just-unblocked client is not idle, though its reply may be unsent. Nor is one whose reply may be stuck on a link.
+	if c.transfers() || c.Pending() > 0 || c.IsCutOff() {
 		c.ActiveMs = now
 	}
 	if t := f.Config.Timeout; t > 0 && c.Block == nil && c.Class() == ClassNormal && !c.IsMonitor &&

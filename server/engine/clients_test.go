@@ -370,3 +370,17 @@ func TestClientThatIsCutOffTakesNoElementAndKeepsItsPlace(t *testing.T) {
 		t.Error("the client that has returned does not get the element that is left")
 	}
 }
+
+func TestBeingCutOffIsNoIdleness(t *testing.T) {
+	s := enginetest.New(t, families.All()...)
+	withLinks(s, "far", "near")
+	far, near := s.Client("far"), s.Client("near")
+	link(s, "far").isCutOff, far.Kept = true, new(session.Kept)
+	s.Step("config", "timeout 3")
+	for range 10 {
+		s.Advance(time.Second)
+	}
+	if far.CloseASAP || !near.CloseASAP {
+		t.Errorf("closed: the one that is cut off %v, the idle one %v", far.CloseASAP, near.CloseASAP)
+	}
+}
