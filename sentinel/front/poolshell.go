@@ -31,12 +31,17 @@ func (s *poolShell) NextLinkNumber() uint32 {
 func (s *poolShell) DialLink(k *core.Link, how core.Dial) (cancel func()) {
 	d, via := s.loop.dispatcher, s.loop.route
 	ctx, cancel := context.WithCancel(via.ctx)
-	if at := via.stuckHandshakeAt.Load(); how.IsSpare && at != nil && time.Since(*at) < handshakeMax {
-		how.SmallPackets = true
-	}
+	stuckAt := via.stuckHandshakeAt.Load()
+	wasStuck := how.IsSpare && stuckAt != nil && time.Since(*stuckAt) < handshakeMax
+	how.SmallPackets = how.SmallPackets || wasStuck
 	var level keep.LinkLevel
 	dial := func() (w *wire, err error) {
 		w, level, err = d.dialLink(ctx, via, how, dialMax)
+		if wasStuck && err == nil {
+			d.port.refusals.Warn().Str("primary", via.primary).
+				Msg("A TLS handshake was stuck, and one with small packets has passed. If the primary has not stalled, " +
+					"check the path's MTU")
+		}
 		return w, err
 	}
 	name := rand.Uint64() | 1 // The runtime's generator is ChaCha8, so nobody can predict it.
