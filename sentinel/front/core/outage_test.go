@@ -43,13 +43,13 @@ func TestHowLongASessionWaits(t *testing.T) {
 		"blocked":                  {flags: keep.Waits, stalled: outageMax, detached: outageMax},
 		"subscriber":               {flags: keep.Listens, detached: outageMax},
 		"subscriber that sends":    {flags: keep.Listens, meanwhile: "a", stalled: outageMax, detached: outageMax},
-		"has not run":              {flags: keep.Idle, meanwhile: "a", stalled: wait, detached: wait},
+		"has not run":              {flags: keep.Idle, meanwhile: "a", stalled: outageMax, detached: wait},
 		"cache":                    {flags: keep.Idle | keep.Caches, stalled: wait, detached: wait},
 		"may have run, option set": {flags: keep.Idle, before: "a", isSet: true, stalled: option, detached: option},
 	} {
 		t.Run(name, func(t *testing.T) {
 			try := func(fault func(*rig), limit time.Duration) {
-				r := liveRig(t, progressFrame(0, c.flags|keep.CrashProtected))
+				r := liveRig(t, progressFrame(c.flags|keep.CrashProtected))
 				if c.isSet {
 					r.Timeouts = Fleet{}.Timeouts(option, true)
 				}
@@ -67,7 +67,7 @@ func TestHowLongASessionWaits(t *testing.T) {
 
 func TestLinkThatReturnsGetsTheHeldRequestsOfThoseWhoStillWait(t *testing.T) {
 	for hasLeft, want := range map[bool]string{false: "ab", true: "a"} {
-		r := liveRig(t, progressFrame(0, keep.Idle))
+		r := liveRig(t, progressFrame(keep.Idle))
 		first := r.link
 		r.request("a")
 		r.cut()
@@ -95,7 +95,7 @@ func TestNewClientIsTurnedAwayInTimeDuringAnOutage(t *testing.T) {
 }
 
 func TestIdleSessionOfAnUnreachablePrimaryFollowsAFailover(t *testing.T) {
-	r := liveRig(t, progressFrame(0, keep.Idle))
+	r := liveRig(t, progressFrame(keep.Idle))
 	r.Timeouts.HandOverWait = 0
 	r.cut()
 	r.request("a")
@@ -110,7 +110,7 @@ func TestSessionThatCannotMigrateWaitsForTCPToRepeat(t *testing.T) {
 	for _, level := range []keep.LinkLevel{keep.Plain, keep.Pings} {
 		r := newRig(t)
 		r.level = level
-		r.accept(progressFrame(0, keep.Idle)).request("a")
+		r.accept(progressFrame(keep.Idle)).request("a")
 		r.cut()
 		r.pass(outage)
 		waited := time.Duration(0)
@@ -132,14 +132,14 @@ func TestSessionThatCannotMigrateWaitsForTCPToRepeat(t *testing.T) {
 func TestQuietServerWithoutPingsIsLeftAlone(t *testing.T) {
 	r := newRig(t)
 	r.level = keep.Plain
-	r.accept(progressFrame(0, keep.Idle)).pass(time.Minute)
+	r.accept(progressFrame(keep.Idle)).pass(time.Minute)
 	if r.server.hasEnded || len(r.server.out) > 0 || r.metrics[SilentLinks] > 0 {
 		t.Error("it is pinged or given up")
 	}
 }
 
 func TestFailedDialCostsNoMigratingSession(t *testing.T) {
-	r := liveRig(t, progressFrame(0, keep.Idle))
+	r := liveRig(t, progressFrame(keep.Idle))
 	r.request("a")
 	first := r.link
 	next := r.links.dial(first.key)

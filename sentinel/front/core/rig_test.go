@@ -99,8 +99,8 @@ func frame(kind keep.Kind, body string) string {
 	return string(keep.AppendFrame(nil, kind, []byte(body)))
 }
 
-func progressFrame(taken uint64, flags keep.Flags) string {
-	return string(keep.Progress{Taken: taken, Flags: flags}.Append(nil))
+func progressFrame(flags keep.Flags) string {
+	return string(keep.Progress{Flags: flags}.Append(nil))
 }
 
 func recoveryPoint(primaryTerm, taken uint64) string {

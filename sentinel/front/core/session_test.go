@@ -61,7 +61,7 @@ func TestRequestsOfAClientThatHasGivenUpDoNotRun(t *testing.T) {
 
 func TestWithoutARecoveryPointOnlyAnIdleSessionMoves(t *testing.T) {
 	for request, ends := range map[string]bool{"": false, "a": true} {
-		r := liveRig(t, progressFrame(0, keep.Idle))
+		r := liveRig(t, progressFrame(keep.Idle))
 		r.request(request)
 		r.link.Fail(io.EOF)
 		if r.client.hasEnded != ends {
@@ -88,7 +88,7 @@ func TestNewClientLearnsWhyThereIsNoPrimary(t *testing.T) {
 
 func TestSilentFormerPrimaryIsNotAwaited(t *testing.T) {
 	for silence, want := range map[time.Duration]phase{0: live, 750 * time.Millisecond: queued} {
-		r := liveRig(t, progressFrame(0, keep.Idle))
+		r := liveRig(t, progressFrame(keep.Idle))
 		r.pass(silence)
 		r.Reroute(nil)
 		if r.session.phase != want {

@@ -8,7 +8,7 @@ import (
 )
 
 // stall is the state of a live session that can send nothing, because its link is unreachable or its stream is
-// migrating. The server still has the session. Further requests stay here, and so provably have not run.
+// migrating. The server still has the session. Further requests stay here, so that a failover finds them in no doubt.
 type stall struct {
 	session *Session
 	began   time.Duration
@@ -42,13 +42,14 @@ func (w *stall) tick() {
 	}
 }
 
-// limit returns how long the client may wait, or 0 if it waits for nothing.
+// limit returns how long the client may wait, or 0 if it waits for nothing. Even a request that is held here waits
+// as it would on a TCP connection, since some workers exit when theirs is closed.
 func (w *stall) limit() time.Duration {
 	s, t := w.session, &w.session.pool.Timeouts
 	switch caches := s.frames.Progress.Flags.Has(keep.Caches); {
 	case !caches && s.requests.Unread() == 0 && s.isAtRest(keep.Idle|keep.Listens):
 		return 0
-	case !caches && !s.isAtRest(keep.Idle):
+	case !caches:
 		return t.OutcomeWait
 	case s.isRecoverable():
 		return t.ProtectedWait
