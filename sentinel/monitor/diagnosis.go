@@ -114,9 +114,6 @@ func (d *diagnosis) obstacle() warning.Warning {
 func (d *diagnosis) mistakes() (list []warning.Warning) {
 	f := d.fleet
 	list = setAside(f)
-	if w := f.Primary.Troubles[observe.Connecting]; w.Kind == warning.UnknownShard {
-		list = append(list, w.About(f.Primary.Label()))
-	}
 	if f.Unresolved != "" {
 		list = append(list, warning.ReplicaByName.With(f.Name, strconv.Quote(f.Unresolved)))
 	}

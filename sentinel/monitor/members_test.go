@@ -68,21 +68,6 @@ func TestOnlyTheCopyLosesItsNodeID(t *testing.T) {
 	}
 }
 
-func TestAnotherClustersServerIsLeftAlone(t *testing.T) {
-	e, w := recorded(t, stagedShard, asNode(strings.Repeat("c", 40)))
-	for _, server := range []string{serverA, serverB, serverC} {
-		e.infos[server] += "\r\nrole:master\r\nshard_id:" + strings.Repeat("7", 40)
-	}
-	e.quiet = nil
-	e.advance(time.Minute)
-	if strings.Contains(strings.Join(e.out, "\n"), "SLAVEOF") || !w.fleet.Primary.Down() {
-		t.Error("the other cluster's servers count as this shard's")
-	}
-	if got := e.field("warnings"); !strings.Contains(got, "[unknown-shard]") {
-		t.Errorf("the warnings are %q", got)
-	}
-}
-
 func TestServerThatMayStandAlone(t *testing.T) {
 	current := "\r\nshard_node_id:" + strings.Repeat("c", 40)
 	for _, c := range []struct {

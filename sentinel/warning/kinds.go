@@ -168,9 +168,6 @@ var (
 		"no longer meant to be a shard needs SENTINEL REMOVE on all sentinels, and then MONITOR")
 	OtherShard = declare(warns, "other-shard", "has the data of the shard <name>, and does not count here",
 		"exchanged addresses heal by themselves; clone a new server only from its own shard")
-	UnknownShard = declare(warns, "unknown-shard", "has the data of the shard <id>, which these sentinels do not watch, "+
-		"and is left alone", "give this shard's server its address back; to watch other addresses or other data under this "+
-		"name, run SENTINEL REMOVE on all sentinels, and then MONITOR")
 	BusGap = declare(warns, "bus-gap", "the cluster bus has gaps, so clients may be misdirected: <servers>",
 		"open the bus ports between all servers, and check cluster-announce-ip and tls-cluster")
 	ShardUnwatched = declare(warns, "shard-unwatched", "this sentinel hears only <n of m> shards",
@@ -320,7 +317,7 @@ func Kinds() []*Kind {
 		SyncDamaged, SyncNoSpare, SyncSlow, SlowPrimary, SlowPrimaryLeaves, PriorityRestored, FailoverWaits, NoLiveness,
 		SyncCopy, SyncOtherGroup, SyncListens,
 		ShardUnserved, ShardUnprotected, SlotsUnowned, SlotsContested, SlotsUnsettled, SlotsSuperseded,
-		ShardMisconfigured, BusGap, ShardUnwatched, OtherShard, UnknownShard,
+		ShardMisconfigured, BusGap, ShardUnwatched, OtherShard,
 		SetAside, CannotSetAside,
 		CertificateExpires, CertificateExpired, CannotLoad, OtherSettings, StaleLogin, ZoneRisk, NoNewLinks,
 		FewReplicas, PromotionRenamed, PromotionDenied, RehearsalFailed, WouldRefuseWrites, NeededReplica, MachineRisk,

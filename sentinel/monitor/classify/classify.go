@@ -88,8 +88,7 @@ type Server struct {
 
 // CarriesHellos reports whether this sentinel may publish hellos on s, and discover other sentinels through it.
 func (s *Server) CarriesHellos() bool {
-	// A shard's primary must first show that it is not another cluster's.
-	firstContact := s.IsPrimary() && s.InfoAt == 0 && s.Fleet.Shard() == nil
+	firstContact := s.IsPrimary() && s.InfoAt == 0
 	return firstContact || s.Identified() && !s.Stranger && !s.KeepsOtherData && !s.LedElsewhere
 }
 

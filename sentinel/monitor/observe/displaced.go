@@ -10,7 +10,7 @@ import (
 )
 
 // The shards of a cluster share their passwords and their sentinels, so only the slot map tells their servers apart
-// when containers exchange addresses. The same goes for two clusters with one password, or none.
+// when containers exchange addresses.
 
 // displacedRest is how long an address is left alone after another shard's server has answered there.
 const displacedRest = 2 * time.Second
@@ -22,31 +22,24 @@ func (f *Fleet) recordedShard() string {
 	return f.Agreed.Shard.ID
 }
 
-// isOfOtherShard reports whether the INFO of s shows another shard than the ledger has for its fleet. A process of the
-// agreed in-sync set has got its slot map under this group, so the record is about to follow.
-func (s *Server) isOfOtherShard() bool {
-	own, shown := s.Fleet.recordedShard(), s.Profile.Shard.ID
+// otherShardOf returns the fleet whose data a server's INFO shows, if the ledger has that as another shard than f.
+func (f *Fleet) otherShardOf(s *Server) *Fleet {
+	own, shown := f.recordedShard(), s.Profile.Shard.ID
 	if own == "" || shown == "" || shown == own || s.IsMentioned() {
-		return false
+		return nil
 	}
-	set := s.Fleet.Agreed.Sync.Set
-	isMember := set.Index(s.RunID) >= 0 || s.Reported() && set.Index(s.Report.Run) >= 0
-	return !isMember || s.Fleet.FleetOfShard(shown) != nil
+	return f.FleetOfShard(shown)
 }
 
-// displace passes the address of s to the shard whose server answers there, if that shard is watched. In its own fleet,
-// s counts as unreachable, so no later stage learns anything from that server or sends it an order.
-func (s *Server) displace(shard string) {
+// handTo passes the address of s to home, whose server answers there. In its own fleet, s counts as unreachable, so no
+// later stage learns anything from that server or sends it an order.
+func (s *Server) handTo(home *Fleet) {
 	f := s.Fleet
-	home := f.FleetOfShard(shard)
 	s.disconnect(env.Commands)
 	s.disconnect(env.PubSub)
 	s.restUntil = f.Now + displacedRest
 	s.Review()
-	s.Troubles[Connecting] = warning.UnknownShard.With(shard)
-	if home != nil {
-		s.Troubles[Connecting] = warning.OtherShard.With(home.Name)
-	}
+	s.Troubles[Connecting] = warning.OtherShard.With(home.Name)
 	if !s.displaced {
 		f.Warn(s.Troubles[Connecting].About(s.Label()))
 	}
@@ -56,10 +49,7 @@ func (s *Server) displace(shard string) {
 		f.saver.Touch()
 	}
 	// A host name stays with its server, and leads elsewhere only until a cached answer of DNS expires.
-	if home == nil || !hosts.IsAddress(s.Addr.Host) {
-		return
-	}
-	if !home.Same(s.Addr, home.Primary.Addr) && home.Inspect(s.Addr) != nil {
+	if hosts.IsAddress(s.Addr.Host) && !home.Same(s.Addr, home.Primary.Addr) && home.Inspect(s.Addr) != nil {
 		home.Replica(s.Addr).Reveal()
 		home.Timer.Touch()
 	}

@@ -249,10 +249,9 @@ func (s *Server) informed(r Reply, asked time.Duration) {
 		text = strings.Clone(text[:infoBytesMax])
 	}
 	s.read(text)
-	if s.isOfOtherShard() {
-		shard := s.Profile.Shard.ID
+	if home := f.otherShardOf(s); home != nil {
 		s.Info = before
-		s.displace(shard)
+		s.handTo(home)
 		return
 	}
 	s.InfoText, s.displaced = text, false
