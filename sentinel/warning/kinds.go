@@ -108,7 +108,7 @@ var (
 		"FORCE here makes the copy a fleet of its own, and does not touch them")
 	SyncOtherGroup = declare(blocks, "sync-other-group", "<server> is a replica of <address>, which other sentinels "+
 		"lead under another name", "to make a copy a fleet of its own, stop that server, delete its replicaof line, send "+
-		"SENTINEL RESET to the other sentinels, and start it")
+		"SENTINEL RESET to the original's sentinels, start it, and follow the next warning here")
 	SyncListens = declare(blocks, "sync-listens", "the data names <servers>, and this sentinel first listens whether "+
 		"another group leads them", wait)
 	SyncTooFew = declare(blocks, "sync-too-few", "strict mode needs <n> replicas, and <m> can be in sync",
