@@ -65,8 +65,10 @@ type Report struct {
 
 	// Absence is zero unless Last is a choice.
 	Absence Absence
-	// WroteMs is a Unix time shortly before this process got the write at Stake, or 0 if that is not known.
+	// WroteMs is a Unix time shortly before this process got the last write of a client, or 0 if that is not known.
 	WroteMs int64
+	// Expiries is how many bytes before Stake are known to hold no write of a client.
+	Expiries int64
 
 	// Stopped is set while the data id (see Data) is the one that the server saved at a clean shutdown. The data is then
 	// exactly what the server had when it stopped, and not an earlier snapshot.
@@ -134,6 +136,9 @@ func (r Report) String() string {
 	if r.WroteMs != 0 {
 		text += " wrote=" + strconv.FormatInt(r.WroteMs, 10)
 	}
+	if r.Expiries != 0 {
+		text += " expiries=" + strconv.FormatInt(r.Expiries, 10)
+	}
 	if r.Stopped {
 		text += " stopped=true"
 	}
@@ -176,7 +181,7 @@ func ParseReport(text string) (Report, error) {
 		TakesHints: f["hints"] == "true", TakesChoice: f["choice"] == "true", Pristine: f["pristine"] == "true",
 		TakesSilence: f["silence"] == "true",
 	}
-	var errs [13]error
+	var errs [14]error
 	r.Min, errs[0] = strconv.Atoi(f["min"])
 	r.Pledge, errs[1] = ParseNumber(f["pledge"])
 	r.Last, errs[2] = ParseSet(f["last"])
@@ -200,6 +205,9 @@ func ParseReport(text string) (Report, error) {
 	}
 	if f["wrote"] != "" {
 		r.WroteMs, errs[12] = strconv.ParseInt(f["wrote"], 10, 64)
+	}
+	if f["expiries"] != "" {
+		r.Expiries, errs[13] = strconv.ParseInt(f["expiries"], 10, 64)
 	}
 	if f["silent"] != "" {
 		r.Silent = strings.SplitN(f["silent"], ",", MembersMax)

@@ -89,7 +89,7 @@ func TestGoldenReport(t *testing.T) {
 }
 
 func TestReportKeepsItsDates(t *testing.T) {
-	const text = goldenReport + " absence=1,2,3 wrote=4"
+	const text = goldenReport + " absence=1,2,3 wrote=4 expiries=5"
 	got, err := ParseReport(text)
 	if err != nil || got.Absence != (Absence{1, 2, 3}) || got.WroteMs != 4 || got.String() != text {
 		t.Errorf("read as %v (%v)", got, err)

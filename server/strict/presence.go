@@ -43,7 +43,7 @@ func (m *Mode) notePresence() {
 // dated adds to r the times from which the sentinels tell who has served since a FORCE.
 func (m *Mode) dated(r syncset.Report) syncset.Report {
 	nowMs := time.Now().UnixMilli()
-	r.WroteMs = m.lastWrite.Date(r.Stake, nowMs)
+	m.lastWrite.Date(&r, m.Engine.Keyspace.OwnChanges(), nowMs)
 	if r.Last.IsChoice() {
 		m.notePresence() // The question may be the first thing that a process finds when it wakes.
 		r.Absence = m.presence.Absence(nowMs)

@@ -308,7 +308,7 @@ func (s *server) obey(word string) string {
 // date adds the times of the last write and the last absence to r.
 func (s *server) date(r *syncset.Report) {
 	nowMs := wallStart.Add(s.w.Now + s.skew).UnixMilli()
-	r.WroteMs = s.strict.lastWrite.Date(r.Stake, nowMs)
+	s.strict.lastWrite.Date(r, r.Stake.Offset, nowMs) // Every write here is a client's.
 	if r.Last.IsChoice() {
 		s.notePresence()
 		r.Absence = s.strict.presence.Absence(nowMs)

@@ -18,13 +18,14 @@ const restartMaxMs = 10_000
 const lapseDoubt = "the server that FORCE had chosen was away while the others served, and its writes are given up"
 
 // wentOn reports whether the data of r lacks choice, and has been written to or forced since. A fleet that has begun
-// anew with empty servers does not count.
+// anew with empty servers does not count, nor one that has only let keys expire.
 func wentOn(r *syncset.Report, choice syncset.Number) bool {
 	a, last := r.Ancestry, r.Last.Number
 	if choice.Above(last) { // Servers that were only cut off need no new claim to resume.
 		return r.WroteMs > int64(choice.Round)
 	}
-	hasLastWrite := func(end syncset.Position) bool { return choice.Above(end.Set) && end.Offset >= r.Stake.Offset }
+	wroteTo := r.Stake.Offset - r.Expiries
+	hasLastWrite := func(end syncset.Position) bool { return choice.Above(end.Set) && end.Offset >= wroteTo }
 	written := !r.Stake.Set.IsZero() && !slices.ContainsFunc(a.Ends, hasLastWrite)
 	return r.HasAncestry && a.Floor.Above(choice) || written && a.Bypasses(last, choice) && !a.Precedes(last, choice)
 }

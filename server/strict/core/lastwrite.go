@@ -2,21 +2,26 @@ package core
 
 import "valkey/frontend/syncset"
 
-// LastWrite dates the last write under an in-sync set by the reports around it, so that writes need not read a clock.
+// LastWrite finds the last write of a client under an in-sync set by the reports around it, so that writes need not
+// read a clock. What the server has loaded or replicated counts as a client's.
 type LastWrite struct {
-	// offset and reportedMs are the stake's offset and the Unix time of the previous report.
-	offset, reportedMs int64
-	wroteMs            int64
+	// offset, changes, reportedMs and wasLeading are as of the previous report.
+	offset, changes, reportedMs int64
+	wasLeading                  bool
+	// wroteTo and wroteMs are the stake's offset after that write, and a Unix time before it.
+	wroteTo, wroteMs int64
 }
 
-// Date returns [syncset.Report.WroteMs] for a report with the given stake, at the Unix time nowMs.
-func (w *LastWrite) Date(stake syncset.Position, nowMs int64) int64 {
-	if stake.Offset != w.offset {
-		w.wroteMs = w.reportedMs
+// Date sets the fields WroteMs and Expiries of r, at the Unix time nowMs. changes counts what commands have changed.
+func (w *LastWrite) Date(r *syncset.Report, changes, nowMs int64) {
+	isLeading := r.State == syncset.Leading
+	onlyExpired := w.wasLeading && changes == w.changes && r.Stake.Offset > w.offset
+	if r.Stake.Offset != w.offset && !onlyExpired {
+		w.wroteTo, w.wroteMs = r.Stake.Offset, w.reportedMs
 	}
-	w.offset, w.reportedMs = stake.Offset, nowMs
-	if stake.Set.IsZero() {
-		return 0
+	w.offset, w.changes = r.Stake.Offset, changes
+	w.reportedMs, w.wasLeading = nowMs, isLeading
+	if !r.Stake.Set.IsZero() {
+		r.WroteMs, r.Expiries = w.wroteMs, r.Stake.Offset-w.wroteTo
 	}
-	return w.wroteMs
 }

@@ -28,12 +28,15 @@ func TestPresence(t *testing.T) {
 	}
 }
 
-func TestLastWriteIsNeverDatedTooLate(t *testing.T) {
+func TestLastWriteIsNeverDatedTooLateAndIsNoExpiry(t *testing.T) {
 	var w LastWrite
-	for _, step := range []struct{ offset, atMs, wantMs int64 }{{7, 10, 0}, {7, 20, 0}, {9, 900, 20}, {9, 950, 20}} {
+	for _, step := range []struct{ offset, changes, atMs, wantMs, wantExpiries int64 }{
+		{7, 0, 10, 0, 0}, {7, 0, 20, 0, 0}, {9, 1, 900, 20, 0}, {9, 1, 950, 20, 0}, {12, 1, 960, 20, 3}, {15, 2, 970, 960, 0},
+	} {
 		stake := syncset.Position{Set: syncset.Number{Round: 1, Count: 1}, Offset: step.offset}
-		if got := w.Date(stake, step.atMs); got != step.wantMs {
-			t.Errorf("%+v: got %d", step, got)
+		r := syncset.Report{State: syncset.Leading, Stake: stake}
+		if w.Date(&r, step.changes, step.atMs); r.WroteMs != step.wantMs || r.Expiries != step.wantExpiries {
+			t.Errorf("%+v: got %d and %d", step, r.WroteMs, r.Expiries)
 		}
 	}
 }
