@@ -134,9 +134,22 @@ func openServed(t *testing.T, files fstest.MapFS, script string, names moduleNam
 	must(t, err)
 	args := strings.Fields(strings.TrimPrefix(served[0].before[0], "#"))
 	args = append(args, "--cluster-port", strconv.Itoa(testenv.Port(t)))
+	args = append(args, storedAddress(files, path.Dir(script))...)
 	server := testenv.Ours.StartIn(t, dir, slices.Concat([]string{filepath.Join(dir, configFile)}, args, names.args())...)
 	awaitIndexes(t, server)
 	return server, served
+}
+
+var ownBusPort = regexp.MustCompile(`@(\d+)\S* myself`)
+
+// storedAddress returns the arguments with which a cluster's node keeps its bus address, as it does in an upgrade. At
+// another address it would take its folder for a copy.
+func storedAddress(files fstest.MapFS, folder string) []string {
+	nodes := files[path.Join(folder, "nodes.conf")]
+	if nodes == nil {
+		return nil
+	}
+	return []string{"--cluster-announce-bus-port", string(ownBusPort.FindSubmatch(nodes.Data)[1])}
 }
 
 // awaitIndexes waits until every search index has read the keys that were loaded.
