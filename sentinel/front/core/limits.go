@@ -99,5 +99,5 @@ const (
 	// separateLinksMax is the number of a pool's links from which new sessions share one again, since each is pinged.
 	separateLinksMax = 256
 	// backOffMax is how often the patience doubles for a link that keeps failing with its only session.
-	backOffMax = 4
+	backOffMax = 1
 )
