@@ -63,7 +63,8 @@ func TestMigrationLosesAndRepeatsNoByte(t *testing.T) {
 			if random.IntN(10) > 0 {
 				continue
 			}
-			if p.swallow(random.IntN(5)); !p.migrate() {
+			p.swallow(random.IntN(5))
+			if !p.migrate() {
 				t.Fatalf("seed %d: a stream cannot resume", seed)
 			}
 		}
@@ -88,7 +89,8 @@ func TestServerKeepsLittleForStrangers(t *testing.T) {
 		for _, f := range p.flows {
 			p.produce(f, mux.InitialWindow)
 		}
-		if p.swallow(1000); p.migrate() != isTrusted {
+		p.swallow(1000)
+		if p.migrate() != isTrusted {
 			t.Errorf("trusted %v: the streams resume, or do not", isTrusted)
 		}
 	}

@@ -50,10 +50,12 @@ func TestResponder(t *testing.T) {
 		t.Error("the link does not end when TCP's keepalive would end a connection")
 	}
 	o.AllowMigration()
-	if o.Reject(1, []byte("a reply")); r.IsDead(&o, idle, idle) {
+	o.Reject(1, []byte("a reply"))
+	if r.IsDead(&o, idle, idle) {
 		t.Error("the link ends although a reply is on its way")
 	}
-	if r.Hear(now); r.IsCutOff(0) {
+	r.Hear(now)
+	if r.IsCutOff(0) {
 		t.Error("a link that is heard again stays cut off")
 	}
 }

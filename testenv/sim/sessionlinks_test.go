@@ -115,7 +115,8 @@ func TestSeparatedSessionsShareALinkAgain(t *testing.T) {
 	for _, want := range []int{1, len(p.clients)} {
 		f.Run(time.Second)
 		p.flows[0].loss = loss{up: true}
-		if f.Run(time.Second); len(p.flows) != want {
+		f.Run(time.Second)
+		if len(p.flows) != want {
 			t.Fatalf("%d sessions have %d links, want %d", len(p.clients), len(p.flows), want)
 		}
 		if slices.ContainsFunc(p.flows, func(w *linkFlow) bool { return w.hasSmallPackets != (want > 1) }) {

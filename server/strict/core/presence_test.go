@@ -35,7 +35,8 @@ func TestLastWriteIsNeverDatedTooLateAndIsNoExpiry(t *testing.T) {
 	} {
 		stake := syncset.Position{Set: syncset.Number{Round: 1, Count: 1}, Offset: step.offset}
 		r := syncset.Report{State: syncset.Leading, Stake: stake}
-		if w.Date(&r, step.changes, step.atMs); r.WroteMs != step.wantMs || r.Expiries != step.wantExpiries {
+		w.Date(&r, step.changes, step.atMs)
+		if r.WroteMs != step.wantMs || r.Expiries != step.wantExpiries {
 			t.Errorf("%+v: got %d and %d", step, r.WroteMs, r.Expiries)
 		}
 	}
