@@ -140,6 +140,9 @@ func chooseHistory(s *site) {
 		s.awaitReply(sentinel, survivor.Name, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", firstShard)
 		s.awaitReply(sentinel, s.page.span("sync-diverged"), "SENTINEL", "CKQUORUM", firstShard)
 	}
+	for _, m := range []*machine{a, b} { // The warning comes with the first of them that the sentinel has dialed again.
+		s.awaitReply(survivor.sentinel, m.Name+":6379 it missed the end", "SENTINEL", "CKQUORUM", firstShard)
+	}
 	force := named(s.page.span("FORCE TO"), firstShard)
 	survivor.sentinel.tell(fill(force, "<host>", chosen.machine.Name, "<port>", "6379"))
 	s.awaitReply(survivor.server, "master_link_status:up", "INFO")
