@@ -70,7 +70,9 @@ func TestLivingLinkIsKept(t *testing.T) {
 		{"stall and congestion", func() { p.stalledTill, p.slowTill = f.Now+long, f.Now+2*long }},
 	} {
 		c.begin()
-		isHarmed := func() bool { return p.metrics[core.Detached]+p.metrics[core.CutOffLinks] > 0 }
+		isHarmed := func() bool {
+			return p.metrics[core.DeadLinks]+p.metrics[core.Detached]+p.metrics[core.CutOffLinks] > 0
+		}
 		if f.Until(3*long, isHarmed) || p.metrics[core.Links] != 1 || p.metrics[core.SilentLinks] != 0 {
 			t.Fatalf("%s: the metrics are %v", c.name, p.metrics)
 		}
