@@ -343,7 +343,7 @@ func TestRepliesWaitForTheExchange(t *testing.T) {
 				t.Errorf("Begin: %d syncs, synced up to %d", len(g.begun), r.log.Synced())
 			}
 			<-g.begun
-			w.Switch(place(r.appended))
+			w.Switch(aof.Position{}) // A position would get a background fsync, during which everysec postpones writes.
 			found := make(chan string)
 			go func() { // The goroutine ends after one write, and the test waits for it.
 				r.add()
