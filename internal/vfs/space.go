@@ -35,7 +35,7 @@ func Links(fsys FS, name string) int {
 	return 1
 }
 
-// AreLinked reports whether two paths of the real file system are hard links to one file. A symbolic link is none.
+// AreLinked reports whether two paths of the real file system are hard links to one file. Symlinks do not count.
 func AreLinked(a, b string) bool {
 	x, errX := os.Lstat(a)
 	y, errY := os.Lstat(b)

@@ -115,7 +115,7 @@ func (l *Log) presync() {
 func (w *Rewrite) BaseName() string { return w.base }
 
 // AddBase moves the existing snapshot file at path from into the AOF's folder, as the new base. It is an alternative to
-// step 4 of a [Rewrite]. The file must not keep its old name, since whoever overwrote that would overwrite the base.
+// step 4 of a [Rewrite]. The file must not keep its old name, since a write to that path would overwrite the base.
 func (w *Rewrite) AddBase(from string) error {
 	l := w.log
 	l.remove(w.base) // A failed or crashed rewrite may have left a file of this name.

@@ -17,8 +17,8 @@ const restartMaxMs = 10_000
 // lapseDoubt is the [ledger.Canvass.Doubt] of the claim that ends a choice.
 const lapseDoubt = "the server that FORCE had chosen was away while the others served, and its writes are given up"
 
-// wentOn reports whether the data of r lacks choice, and has been written to or forced since. A fleet that has begun
-// anew with empty servers does not count, nor one that has only let keys expire.
+// wentOn reports whether the data of r lacks choice, and has been written to or forced since. A restart with empty
+// servers does not count, and neither does the expiry of keys.
 func wentOn(r *syncset.Report, choice syncset.Number) bool {
 	a, last := r.Ancestry, r.Last.Number
 	if choice.Above(last) { // Servers that were only cut off need no new claim to resume.
