@@ -37,13 +37,18 @@ func DropCallsOfGroup(from, to []*Host, port, gid int) error {
 }
 
 // DropLarge is like Drop, but only for full-sized packets, like a tunnel with a smaller MTU that sends no ICMP.
-func DropLarge(from, to []*Host) error { return drop(from, to, onTheWire+"meta length > 1420") }
+func DropLarge(from, to []*Host) error {
+	return errors.Join(sendSingly(from), drop(from, to, onTheWire+"meta length > 1420"))
+}
 
 // DropShare is like Drop, but only for a random share of the packets.
 func DropShare(from, to []*Host, percent int) error {
-	// A virtual link would otherwise pass up to 64 KiB as one packet.
-	err := Each(from, func(h *Host) error { return configureLinks(h.namespace.Load(), "link set eth0 gso_max_segs 1") })
-	return errors.Join(err, drop(from, to, fmt.Sprint(onTheWire, "numgen random mod 100 < ", percent)))
+	return errors.Join(sendSingly(from), drop(from, to, fmt.Sprint(onTheWire, "numgen random mod 100 < ", percent)))
+}
+
+// sendSingly makes filters see the packets that a wire would carry. A virtual link passes up to 64 KiB of them as one.
+func sendSingly(hosts []*Host) error {
+	return Each(hosts, func(h *Host) error { return configureLinks(h.namespace.Load(), "link set eth0 gso_max_segs 1") })
 }
 
 // Unplug takes the host off the network until Heal, also for peers that are no hosts.
