@@ -25,6 +25,7 @@ const (
 	outage   harm = "outage"
 	trace    harm = "trace"
 	exit     harm = "exit"
+	chain    harm = "chain"
 )
 
 // theFleet stands in a finding in place of a client.
@@ -66,7 +67,7 @@ func findingNames() (names []string) {
 	for _, client := range clientNames {
 		add(client, lost, doubled, failed, paused)
 	}
-	add(theFleet, notWhole, outage, trace, exit)
+	add(theFleet, notWhole, outage, trace, exit, chain)
 	return names
 }
 
@@ -102,6 +103,9 @@ func (j judge) broken(c cell, r result) (found []finding) {
 	add(outage, r.Outage)
 	add(trace, r.Traces...)
 	add(exit, r.Exits...)
+	if r.Failovers > 1 {
+		add(chain, fmt.Sprint(r.Failovers, " failovers"))
+	}
 	return found
 }
 

@@ -37,8 +37,9 @@ func (v verdict) summary(subject string) string {
 	if r.NotWhole != "" {
 		whole = "not whole"
 	}
-	return fmt.Sprintf("pause %.2f s (%s), %d errors, %d lost, %d doubled; %s; noticed by %s", sum.Pause.Seconds(),
-		sum.Client, len(sum.Errors), sum.Lost, sum.Doubled, whole, cmp.Or(strings.Join(r.Noticed, " and "), "nothing"))
+	return fmt.Sprintf("pause %.2f s (%s), %d errors, %d lost, %d doubled; %d failovers; %s; noticed by %s",
+		sum.Pause.Seconds(), sum.Client, len(sum.Errors), sum.Lost, sum.Doubled, r.Failovers, whole,
+		cmp.Or(strings.Join(r.Noticed, " and "), "nothing"))
 }
 
 // reasons says why the cell fails.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"valkey/testenv"
@@ -37,6 +38,8 @@ type result struct {
 	Outage string
 	// Traces has the first line of each stack trace. Exits describes the ends of processes that the fault had spared.
 	Traces, Exits []string
+	// Failovers counts the promotions from the fault on.
+	Failovers int
 	// Stall is the longest time for which this machine has held the trial up.
 	Stall time.Duration
 }
@@ -63,6 +66,7 @@ func try(ctx context.Context, c cell, on subject, dir string) (r result, err err
 	if err != nil {
 		return r, err
 	}
+	arranged := s.promotions()
 	if r, err = s.suffer(ctx); err != nil {
 		return r, err
 	}
@@ -70,6 +74,7 @@ func try(ctx context.Context, c cell, on subject, dir string) (r result, err err
 	if r.Clients, err = clients.Settle(testenv.Patience); err != nil {
 		r.Outage = err.Error()
 	}
+	r.Failovers = s.promotions() - arranged
 	r.Traces, r.Exits = s.casualties()
 	return r, nil
 }
@@ -104,6 +109,14 @@ func (s *site) suffer(ctx context.Context) (r result, err error) {
 		r.NotWhole = unwell.Error()
 	}
 	return r, nil
+}
+
+// promotions counts the failovers that have promoted a server. Only the sentinel that runs one logs this event.
+func (s *site) promotions() (n int) {
+	for _, m := range s.fleet {
+		n += strings.Count(m.sentinel.Log(), "+promoted-slave")
+	}
+	return n
 }
 
 // casualties ends all processes, and returns the fields of [result] that have those names.

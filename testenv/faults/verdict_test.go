@@ -74,6 +74,8 @@ func TestVerdicts(t *testing.T) {
 		{"a client of the sentinels", crash, "", runs{aware}, nil, "ok 1+0"},
 		{"its loss", crash, "", runs{awareLoss}, nil, "FAIL 1+0 sentinel/lost"},
 		{"the fleet", blip, "", runs{ruined}, nil, "FAIL 1+0 fleet/not-whole fleet/outage fleet/trace fleet/exit"},
+		{"one failover", crash, "", runs{{Failovers: 1}}, nil, "ok 1+0"},
+		{"two", crash, "", runs{{Failovers: 2}}, nil, "FAIL 1+0 fleet/chain"},
 		{"refused memory", "no-memory/primary/3s", "", runs{exhausted}, nil, "ok 1+0"},
 		{"exhausted memory", crash, "", runs{exhausted}, nil, "FAIL 1+0 fleet/trace"},
 
