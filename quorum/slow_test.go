@@ -165,3 +165,29 @@ func TestStatusNamesTheDisk(t *testing.T) {
 		f.until(time.Minute, "an idle disk has recovered", func() bool { return f.status(n).Disk == quorum.DiskOK })
 	}
 }
+
+// A leader applies no entry before its own disk has it, so it cannot act on an urgent one.
+func TestHurriedLeaderYieldsOnlyToFasterDisks(t *testing.T) {
+	for _, areAllSlow := range []bool{false, true} {
+		cryptotest.SetGlobalRandom(t, 1)
+		f := newFleet(t, 1, 3, quorum.Expect{Sentinels: 3})
+		for _, n := range f.nodes {
+			n.start()
+		}
+		f.until(20*time.Second, "a whole fleet", f.whole)
+		leader := f.leader()
+		for _, n := range f.nodes {
+			if n == leader || areAllSlow {
+				n.Slow = 400 * time.Millisecond
+			}
+		}
+		leader.propose("entry", 0, func(core.Answer) {})
+		for range 25 {
+			leader.Arrive(0, core.Hurry{})
+			f.run(10 * time.Millisecond)
+		}
+		if now := f.leader(); now == nil || (now == leader) != areAllSlow {
+			t.Errorf("the wrong member leads; all disks are slow: %t\n%s", areAllSlow, f.describe())
+		}
+	}
+}

@@ -22,9 +22,8 @@ func (c *consensus) tick(paused bool) {
 	switch {
 	case replaceable && paused:
 		c.stepDown("did not run for longer than an election")
-	case replaceable && c.outpaced():
-		c.handOver()
-		c.stepDown("the disk takes longer than an election")
+	case replaceable && c.outpaced(diskSlow):
+		c.yieldToFaster()
 	case c.rn.BasicStatus().RaftState == raft.StateCandidate && c.ballot.open(now, c.state.roster):
 		for _, m := range c.ballot.due(now) {
 			c.deliver(m)
@@ -38,12 +37,26 @@ func (c *consensus) tick(paused bool) {
 	c.requests.fail(func(r *request) bool { return now >= r.deadline+4*c.disk.took })
 }
 
-// outpaced reports whether this leader's disk is stuck, or is slow while the other members store entries much sooner.
-func (c *consensus) outpaced() bool {
+// outpaced reports whether this leader's disk is stuck, or takes longer than patience while the other members store
+// entries much sooner.
+func (c *consensus) outpaced(patience time.Duration) bool {
 	durable, _ := c.state.LastIndex()
 	lost, age := c.lead.race.lost(c.table.Now, c.last, durable, c.rn.BasicStatus().GetCommit()), c.disk.age(c.table.Now)
-	return age > diskStuck || lost && age > diskSlow
+	return age > diskStuck || lost && age > patience
 }
+
+// yieldToFaster ends the leadership of a member whose disk is outpaced. Raft tells the heir to campaign only once it
+// has every entry, and stepping down would cancel that. So an heir that lacks some gets one tick.
+func (c *consensus) yieldToFaster() {
+	if !c.isHandingOver() && c.handOver() {
+		if status := c.rn.Status(); status.Progress[status.LeadTransferee].Match < c.last {
+			return
+		}
+	}
+	c.stepDown("the disk takes longer than an election")
+}
+
+func (c *consensus) isHandingOver() bool { return c.rn.BasicStatus().LeadTransferee != raft.None }
 
 // handOver transfers leadership to the active voter with the longest log, and reports whether there is such a voter.
 func (c *consensus) handOver() bool {
@@ -90,8 +103,11 @@ func (c *consensus) succeeds(leader uint64) bool {
 
 // hurry starts an election early, as linkDown does, if the leader has been silent for hurryAfter. It does nothing once
 // another term has begun, or while this member's disk is slow, since it would then disturb an election that is under
-// way.
+// way. A leader has less patience with its own disk instead, since it applies no entry before that has it.
 func (c *consensus) hurry() {
+	if c.lead != nil && c.outpaced(diskSlowInHurry) && !c.isHandingOver() {
+		c.handOver()
+	}
 	last := c.lastLeader
 	silent := func(m peers.Member) bool { return m.Raft == last.id && m.Silence >= hurryAfter }
 	undisturbed := c.rn.BasicStatus().GetTerm() == last.term && c.disk.age(c.table.Now) <= diskSlow

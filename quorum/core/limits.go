@@ -21,6 +21,8 @@ const (
 	// hurryAfter is how long a leader may be silent before a member that urgently needs a decision gives up on it: three
 	// heartbeats.
 	hurryAfter = 3 * heartbeatTicks * TickEvery
+	// diskSlowInHurry replaces diskSlow for a leader while a decision is urgent.
+	diskSlowInHurry = 2 * TickEvery
 )
 
 const (
