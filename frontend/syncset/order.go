@@ -40,6 +40,17 @@ const DetachFor = 2 * Lease
 // down-after-milliseconds.
 const SilenceMax = 30 * time.Second
 
+// Advice tells a server what the health of the others means for it. Without any, an ill server acts as Valkey does.
+type Advice string
+
+const (
+	// Covered says that the fleet would make up for this server's illness. An ill primary then holds writes back for its
+	// successor, and a replica with a failed disk goes on in memory.
+	Covered Advice = "covered"
+	// ReadOnly tells a primary that too few in-sync replicas can write their AOF.
+	ReadOnly Advice = "readonly"
+)
+
 // Order is a sentinel's instruction to a server, sent as the last argument of "SLAVEOF SYNC". Orders may be lost, late
 // or repeated.
 type Order struct {
@@ -63,13 +74,15 @@ type Order struct {
 	// Silence may come with Hint, for a server whose report has TakesSilence. It is how soon the sentinel gives up a
 	// silent primary, in whole milliseconds up to SilenceMax.
 	Silence time.Duration
+	// Advice may come with Silence, for a server whose report has TakesAdvice.
+	Advice Advice
 }
 
 // Command is the order as a sentinel sends it.
 func (o Order) Command() []string { return []string{"SLAVEOF", "SYNC", o.String()} }
 
 // String is ask[:<hints>], named[:<hints>], claim:<number>, choose:<number>,<run>, lead:<set>, renew:<run>,
-// detach:<number> or yield:<position>. The hints are <lease>[,<silence>], in milliseconds.
+// detach:<number> or yield:<position>. The hints are <lease>[,<silence>[,<advice>]], with times in milliseconds.
 func (o Order) String() string {
 	switch o.Verb {
 	case Claim:
@@ -85,14 +98,21 @@ func (o Order) String() string {
 	case Yield:
 		return string(Yield) + ":" + o.Stake.String()
 	default:
-		if o.Silence != 0 {
-			return string(o.Verb) + ":" + FormatLease(o.Hint) + "," + strconv.FormatInt(o.Silence.Milliseconds(), 10)
-		}
-		if o.Hint != 0 {
-			return string(o.Verb) + ":" + FormatLease(o.Hint)
-		}
-		return string(o.Verb)
+		return string(o.Verb) + o.hints()
 	}
+}
+
+func (o Order) hints() (text string) {
+	if o.Hint != 0 {
+		text = ":" + FormatLease(o.Hint)
+	}
+	if o.Silence != 0 {
+		text += "," + strconv.FormatInt(o.Silence.Milliseconds(), 10)
+	}
+	if o.Advice != "" {
+		text += "," + string(o.Advice)
+	}
+	return text
 }
 
 // IsOrder reports whether the arguments of REPLICAOF are meant as an order, and not as the port of a host named sync.
@@ -108,7 +128,7 @@ func ParseOrder(word string) (Order, error) {
 	switch {
 	case word == string(Ask), word == string(Named):
 	case (o.Verb == Ask || o.Verb == Named) && rest != "":
-		o.Hint, o.Silence, err = parseHints(rest)
+		err = o.parseHints(rest)
 	case o.Verb == Claim:
 		o.Claim, err = parseClaim(rest)
 	case o.Verb == Choose:
@@ -143,14 +163,19 @@ func parseClaim(text string) (Number, error) {
 	return n, err
 }
 
-func parseHints(text string) (lease, silence time.Duration, err error) {
-	first, second, hasSilence := strings.Cut(text, ",")
-	if lease, err = ParseLease(first); err != nil || !hasSilence {
-		return lease, 0, err
+func (o *Order) parseHints(text string) (err error) {
+	lease, rest, hasSilence := strings.Cut(text, ",")
+	if o.Hint, err = ParseLease(lease); err != nil || !hasSilence {
+		return err
 	}
-	ms, _ := strconv.ParseInt(second, 10, 64) // After an error, ms is out of range.
-	if ms <= 0 || ms > SilenceMax.Milliseconds() || strconv.FormatInt(ms, 10) != second {
-		return 0, 0, errOrder
+	silence, advice, hasAdvice := strings.Cut(rest, ",")
+	ms, _ := strconv.ParseInt(silence, 10, 64) // After an error, ms is out of range.
+	if ms <= 0 || ms > SilenceMax.Milliseconds() || strconv.FormatInt(ms, 10) != silence {
+		return errOrder
 	}
-	return lease, time.Duration(ms) * time.Millisecond, nil
+	o.Silence, o.Advice = time.Duration(ms)*time.Millisecond, Advice(advice)
+	if hasAdvice && o.Advice != Covered && o.Advice != ReadOnly {
+		return errOrder
+	}
+	return nil
 }

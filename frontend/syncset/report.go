@@ -91,6 +91,9 @@ type Report struct {
 	// TakesSilence says that the server's release is new enough to understand [Order.Silence].
 	TakesSilence bool
 
+	// TakesAdvice says that the server's release is new enough to understand [Order.Advice].
+	TakesAdvice bool
+
 	// Delays holds the recent acknowledgement delay of each of Last.Replicas, in whole milliseconds, while State is
 	// Leading. It is empty until all are measured, and in reports from older releases.
 	Delays []time.Duration
@@ -154,6 +157,9 @@ func (r Report) String() string {
 	if r.TakesSilence {
 		text += " silence=true"
 	}
+	if r.TakesAdvice {
+		text += " advice=true"
+	}
 	if r.Pristine {
 		text += " pristine=true"
 	}
@@ -179,7 +185,7 @@ func ParseReport(text string) (Report, error) {
 		Run: f["run"], Data: f["data"], State: State(f["state"]),
 		Damaged: f["damaged"] == "true", Stopped: f["stopped"] == "true", Yields: f["yields"] == "true",
 		TakesHints: f["hints"] == "true", TakesChoice: f["choice"] == "true", Pristine: f["pristine"] == "true",
-		TakesSilence: f["silence"] == "true",
+		TakesSilence: f["silence"] == "true", TakesAdvice: f["advice"] == "true",
 	}
 	var errs [14]error
 	r.Min, errs[0] = strconv.Atoi(f["min"])

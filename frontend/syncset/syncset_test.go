@@ -27,6 +27,8 @@ var (
 	goldenOrders = map[string]Order{
 		"ask":                       {Verb: Ask},
 		"ask:1000,5000":             {Verb: Ask, Hint: Lease, Silence: 5 * time.Second},
+		"ask:1000,1000,covered":     {Verb: Ask, Hint: Lease, Silence: Lease, Advice: Covered},
+		"named:1000,1000,readonly":  {Verb: Named, Hint: Lease, Silence: Lease, Advice: ReadOnly},
 		"ask:200":                   {Verb: Ask, Hint: 200 * time.Millisecond},
 		"named:1000":                {Verb: Named, Hint: Lease},
 		"claim:1700000000000.ab.0":  {Verb: Claim, Claim: claim},
@@ -78,8 +80,8 @@ func TestGoldenReport(t *testing.T) {
 		t.Errorf("read as %v (%v), written as %s", got, err, want)
 	}
 	want.TakesChoice, want.TakesSilence = true, true
-	want.Pristine = true
-	text += " choice=true silence=true pristine=true"
+	want.TakesAdvice, want.Pristine = true, true
+	text += " choice=true silence=true advice=true pristine=true"
 	if got, err = ParseReport(text); err != nil || !reflect.DeepEqual(got, want) || want.String() != text {
 		t.Errorf("read as %v (%v), written as %s", got, err, want)
 	}
