@@ -26,6 +26,8 @@ type World struct {
 	SavePoints []configs.SavePoint
 	// StopWrites is stop-writes-on-bgsave-error.
 	StopWrites bool
+	// Insists is true if a failed save that stops writes is retried without waiting for a save point.
+	Insists bool
 
 	// LogSize and BaseSize are the AOF's size in bytes now, and just after its last rewrite.
 	LogSize, BaseSize int64

@@ -102,6 +102,7 @@ func (s *script) set(word string) {
 	name, value, _ := strings.Cut(word, "=")
 	flag := map[string]*bool{
 		"busy": &w.Busy, "held": &w.Held, "yielded": &w.Yielded, "stop-writes": &w.StopWrites, "broken": &w.LogBroken,
+		"insists":  &w.Insists,
 		"doubtful": &w.LogDoubtful, "refuses": &s.refuses,
 	}[name]
 	number := map[string]*int64{

@@ -38,6 +38,8 @@ func (s *Schedule) saveIfDue() {
 	}
 	if f.scheduled {
 		s.do(Save{Scheduled: true})
+	} else if f.Failed && w.Insists && w.StopWrites && len(w.SavePoints) > 0 {
+		s.do(Save{})
 	}
 }
 
