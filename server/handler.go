@@ -189,6 +189,7 @@ func (h *handler) tick() clock.Instant {
 	if ms := e.Now(); ms >= h.s.nextCronMs {
 		h.s.nextCronMs = e.Cron()
 		h.s.pager.tend()
+		h.s.health.tend(ms)
 		h.s.heap.tend(ms)
 	}
 	step, again := h.s.storage.Jobs.Step(e.Now())

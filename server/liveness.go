@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"valkey/frontend/netloop"
-	"valkey/frontend/outlook"
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
 )
@@ -56,7 +55,7 @@ func (l *liveness) answer(conn net.Conn) {
 			return
 		}
 		var w resp.Writer
-		w.Simple(outlook.FormatAlive(l.s.storage.Overdue()))
+		w.Simple(l.s.health.life().String())
 		if _, err := conn.Write(w.Buf); err != nil {
 			return
 		}

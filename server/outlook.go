@@ -60,7 +60,7 @@ func (f *forecaster) probeDisks() {
 // them.
 func (f *forecaster) refusal() string {
 	switch e, limit := f.s.engine, f.s.config.Maxmemory; {
-	case e.States.Any(state.Disk), f.disks.readOnly.Load(), f.disks.full.Load() && !f.s.storage.CouldMakeRoom():
+	case e.States.Any(state.Disk), f.disks.readOnly.Load(), f.disks.full.Load() && f.s.storage.Dispensable() == 0:
 		return outlook.DiskError
 	case limit > 0 && e.Memory.Used() > limit && e.Evictor.Unevictable() > limit:
 		return outlook.OutOfMemory

@@ -83,6 +83,8 @@ type Server struct {
 	migrator keytransfer.Migrator
 	workers  workers
 	pager    pager
+	liveness liveness
+	health   health
 	primary  primary.Primary
 	replica  replica.Replica
 	strict   strict.Mode
@@ -184,7 +186,9 @@ func New(o Options) (*Server, error) {
 	s.watchTLS()
 	forecasts := &forecaster{s: s}
 	engine.Register[info.Forecaster](s.engine, forecasts)
-	engine.Register[replication.Liveness](s.engine, &liveness{s: s})
+	s.liveness.s, s.health.s = s, s
+	engine.Register[replication.Liveness](s.engine, &s.liveness)
+	engine.Register[engine.DiskGuard](s.engine, &s.health)
 	engine.Register[*replication.Rehearsals](s.engine, &replication.Rehearsals{ProbeDisks: forecasts.probeDisks})
 	if err := s.openCluster(); err != nil {
 		return nil, err

@@ -20,6 +20,9 @@ const (
 // refused allocation panics.
 func (s *Store) Limited() bool { return s.arena.Limited() }
 
+// Room returns about how many more bytes the system lets the data take.
+func (s *Store) Room() int { return s.arena.Room() + s.Garbage() }
+
 // Ensure reports whether n bytes can be allocated with spare bytes left over. It frees garbage before it gives up.
 func (s *Store) Ensure(n, spare int) bool {
 	for !s.arena.Ensure(n, spare) {

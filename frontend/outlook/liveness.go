@@ -1,6 +1,7 @@
 package outlook
 
 import (
+	"math"
 	"strconv"
 	"strings"
 	"time"
@@ -18,18 +19,41 @@ func LivenessCommand() []string { return []string{"SLAVEOF", "SYNC", LivenessOrd
 
 const alivePrefix = "PONG "
 
-// FormatAlive is the answer to [LivenessCommand]. blocked is how long a write to the AOF has been overdue, or 0.
-func FormatAlive(blocked time.Duration) string {
-	return alivePrefix + strconv.FormatInt(blocked.Milliseconds(), 10)
+// Life is the answer to [LivenessCommand]. It fits a small packet, which passes a network that loses large ones.
+type Life struct {
+	// Blocked is how long a write to the AOF has been overdue, or 0.
+	Blocked time.Duration
+	// Illness is never DiskHangs, which Blocked shows. Only a server in strict mode names one.
+	Illness Illness
+	// IllFor is how long an illness that stops writes has lasted.
+	IllFor time.Duration
 }
 
-// ParseAlive reads what [FormatAlive] writes. Later releases may add words.
-func ParseAlive(text string) (blocked time.Duration, ok bool) {
-	rest, isAlive := strings.CutPrefix(text, alivePrefix)
-	number, _, _ := strings.Cut(rest, " ")
-	ms, err := strconv.ParseUint(number, 10, 32)
-	if !isAlive || err != nil {
-		return 0, false
+// String is PONG <blocked> [<illness> <duration>], in milliseconds.
+func (l Life) String() string {
+	text := alivePrefix + strconv.FormatInt(l.Blocked.Milliseconds(), 10)
+	if l.Illness != Well {
+		text += " " + string(l.Illness) + " " + strconv.FormatInt(min(l.IllFor.Milliseconds(), math.MaxUint32), 10)
 	}
-	return time.Duration(ms) * time.Millisecond, true
+	return text
+}
+
+// ParseLife reads what [Life.String] writes. It skips the words and illnesses of later releases.
+func ParseLife(text string) (l Life, ok bool) {
+	rest, isAlive := strings.CutPrefix(text, alivePrefix)
+	l.Blocked, rest, ok = cutMilliseconds(rest)
+	if !isAlive || !ok {
+		return Life{}, false
+	}
+	word, rest, _ := strings.Cut(rest, " ")
+	if illFor, _, isTimed := cutMilliseconds(rest); isTimed && Illness(word).Reason() != "" {
+		l.Illness, l.IllFor = Illness(word), illFor
+	}
+	return l, true
+}
+
+func cutMilliseconds(text string) (d time.Duration, rest string, ok bool) {
+	number, rest, _ := strings.Cut(text, " ")
+	ms, err := strconv.ParseUint(number, 10, 32)
+	return time.Duration(ms) * time.Millisecond, rest, err == nil
 }

@@ -14,25 +14,33 @@ func TestGoldenLivenessCommand(t *testing.T) {
 	}
 }
 
-func TestParseAlive(t *testing.T) {
-	for _, text := range []string{"PONG 70", "PONG 70 of a later release"} {
-		if blocked, ok := outlook.ParseAlive(text); !ok || blocked != 70*time.Millisecond {
-			t.Errorf("%q is read as %v, %t", text, blocked, ok)
+func TestParseLife(t *testing.T) {
+	const blocked = 70 * time.Millisecond
+	for text, want := range map[string]outlook.Life{
+		"PONG 70":                    {Blocked: blocked},
+		"PONG 70 of a later release": {Blocked: blocked},
+		"PONG 70 unheard-of 1000":    {Blocked: blocked},
+		"PONG 70 aof 1000 and more":  {Blocked: blocked, Illness: outlook.AOFFails, IllFor: time.Second},
+		"PONG 0 low-memory 0":        {Illness: outlook.LowMemory},
+	} {
+		if got, ok := outlook.ParseLife(text); !ok || got != want {
+			t.Errorf("%q is read as %v, %t", text, got, ok)
 		}
 	}
 	for _, text := range []string{"", "70", "PONG", "PONG -1", "LOADING 1"} {
-		if _, ok := outlook.ParseAlive(text); ok {
+		if _, ok := outlook.ParseLife(text); ok {
 			t.Errorf("%q counts as a sign of life", text)
 		}
 	}
 }
 
-func FuzzParseAlive(f *testing.F) {
+func FuzzParseLife(f *testing.F) {
 	f.Add("PONG 70")
+	f.Add("PONG 0 memory 5")
 	f.Fuzz(func(t *testing.T, text string) {
-		blocked, _ := outlook.ParseAlive(text)
-		if again, ok := outlook.ParseAlive(outlook.FormatAlive(blocked)); !ok || again != blocked {
-			t.Fatalf("%q is read as %v, and then as %v", text, blocked, again)
+		life, _ := outlook.ParseLife(text)
+		if again, ok := outlook.ParseLife(life.String()); !ok || again != life {
+			t.Fatalf("%q is read as %v, and then as %v", text, life, again)
 		}
 	})
 }

@@ -6,7 +6,7 @@
 //
 //	 150  a port that has refused connections since 0 belongs to a crashed server, and its lease is over
 //	 500  a connection that has been silent since 0, although its peer lives, is replaced
-//	 750  a server that has been silent since 0 is given up, be it the primary or a replica
+//	 750  a server that has been silent since 0 is given up, and so is a primary that has been ill
 //	1125  a primary that has had too few replicas since 0 is given up
 //	1500  clients have their replies
 //

@@ -104,7 +104,7 @@ func (d *diagnosis) loginTrouble() (none warning.Warning) {
 
 // obstacle is why the primary would not be failed over now, or why that would restore no service.
 func (d *diagnosis) obstacle() warning.Warning {
-	if w := cmp.Or(d.noAuthority(), d.owner.Obstacle(), d.pauses.Obstacle()); w.Found() {
+	if w := cmp.Or(d.noAuthority(), d.owner.Obstacle(), d.pauses.Obstacle(), d.owner.Unwritable()); w.Found() {
 		return w
 	}
 	return cmp.Or(d.losses().ofPrimary(), d.owner.Unserved())

@@ -123,6 +123,11 @@ func (m *Monitor) Usable(name string) (Quorum, bool) {
 			obstacle, warnings = warning.Warning{}, append(warnings, obstacle)
 		}
 		obstacle = cmp.Or(obstacle, d.misdirection())
+		if w.pauses.Hold() {
+			warnings = append(warnings, w.owner.Unwritable())
+		} else {
+			obstacle = cmp.Or(obstacle, w.owner.Unwritable())
+		}
 		outage := d.losses().ofPrimary()
 		if !lacksServers(outage) || w.chooser.Spoiled() {
 			obstacle = cmp.Or(obstacle, outage)

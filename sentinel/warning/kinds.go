@@ -118,6 +118,10 @@ var (
 		"and the primary waits for <servers>", "start them or another replica; or lower min-sync-replicas")
 	SyncUnserved = declare(blocks, "sync-unserved", "nothing is served: the primary <server> holds no lease",
 		"INFO replication on it names the cause as sync_obstacle; check that its replicas are linked")
+	PrimaryIll = declare(blocks, "primary-ill", "writes fail or wait: the primary <server> <cause>",
+		"check the disk, memory and CPU of all servers; it steps aside only for one that is better off")
+	SyncDiskless = declare(blocks, "sync-diskless", "writes are refused: the in-sync replicas <servers> cannot write "+
+		"their AOF", "free some space on their disks, or repair them")
 	SyncUnfit = declare(blocks, "sync-unfit", "<server> has the newest data and may not be promoted",
 		"set its min-sync-replicas and replica-priority above 0; SENTINEL FAILOVER ... FORCE accepts a loss of data")
 	SyncDamaged = declare(blocks, "sync-damaged", "the data of <server> is damaged, and no server has a good copy that "+
@@ -315,7 +319,7 @@ func Kinds() []*Kind {
 		Paused, BudgetSpent, UnfitTarget, OlderMembers,
 		SyncWaits, SyncTooFew, SyncStalled, SyncUnserved, SyncUnfit, SyncOlderSentinel, SyncDiverged, SyncDoubt,
 		SyncDamaged, SyncNoSpare, SyncSlow, SlowPrimary, SlowPrimaryLeaves, PriorityRestored, FailoverWaits, NoLiveness,
-		SyncCopy, SyncOtherGroup, SyncListens,
+		SyncCopy, SyncOtherGroup, SyncListens, PrimaryIll, SyncDiskless,
 		ShardUnserved, ShardUnprotected, SlotsUnowned, SlotsContested, SlotsUnsettled, SlotsSuperseded,
 		ShardMisconfigured, BusGap, ShardUnwatched, OtherShard,
 		SetAside, CannotSetAside,

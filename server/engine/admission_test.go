@@ -159,7 +159,15 @@ var situations = map[string]situation{
 		}
 	}},
 	"min-replicas in scripts": {arm: setStates(state.FewReplicas)},
+	"ill primary": {arm: func(x *trial, _ *engine.Call) {
+		x.barrier.Enable(barrier.Access{HasSet: true, Serves: true, Covered: true})
+		x.Engine.States.SetDiskError(engine.ErrDiskLog("full"))
+	}},
+	"replicas' disks": {arm: func(x *trial, _ *engine.Call) {
+		x.barrier.Enable(barrier.Access{HasSet: true, Serves: true, ReadOnly: true})
+	}},
 	"disk error": {arm: func(x *trial, _ *engine.Call) {
+		engine.Register[engine.DiskGuard](x.Engine, uncovered{})
 		x.Engine.States.SetDiskError(engine.ErrDiskLog("full"))
 	}},
 	"end of a failover": {prepare: func(x *trial) { x.Engine.GraceReplicas() }, arm: setStates(state.FewReplicas)},
@@ -214,6 +222,11 @@ var situations = map[string]situation{
 	"room for an import": {arm: func(x *trial, _ *engine.Call) { x.Config.Maxmemory = 1 }},
 	"commit mark":        {arm: func(x *trial, _ *engine.Call) { x.barrier.Enable(barrier.Access{}) }},
 }
+
+// uncovered is the engine.DiskGuard of a replica that no sentinel covers. A panic stands for its exit.
+type uncovered struct{}
+
+func (u uncovered) ExitUnlessCovered() { panic(u) }
 
 func newTrial(t *testing.T, probeName string, flags command.Flag) *trial {
 	x := &trial{allowance: 1 << 30}
@@ -338,6 +351,9 @@ func tryCell(t *testing.T, row engine.Check, from engine.Origin) (outcome string
 		if why := recover(); why != nil {
 			t.Logf("%s, %s: %v", row.Name, originNames[from], why)
 			outcome = "panics"
+			if why == (uncovered{}) {
+				outcome = "exits"
+			}
 		}
 	}()
 	loadErr := x.probe(from, call, s.options)

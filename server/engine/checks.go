@@ -43,14 +43,14 @@ func builtinChecks() []Check {
 
 		{Name: "read-only script", Stage: StageState, When: traitRestricted, Script: readOnlyScript},
 		{Name: "min-replicas in scripts", Stage: StageState, When: state.FewReplicas,
-			Script: firstWrite(fewReplicas), Module: writeAsScript(fewReplicas)},
+			Script: FirstWrite(fewReplicas), Module: writeAsScript(fewReplicas)},
 		{Name: "disk error", Stage: StageState, When: state.Disk, Parallel: PassesReads,
-			Client: diskError, Script: firstWrite(diskError), Module: writeAsScript(diskError),
+			Client: diskError, Script: FirstWrite(diskError), Module: writeAsScript(diskError),
 			Primary: onReplicaDiskError, Import: diskError},
 		{Name: "end of a failover", Stage: StageState, When: state.FewReplicas, Parallel: PassesReads, Client: awaitReplicas},
 		{Name: "min-replicas", Stage: StageState, When: state.FewReplicas, Parallel: PassesReads, Client: fewReplicas},
 		{Name: "read-only replica", Stage: StageState, When: state.Replica, Parallel: PassesReads,
-			Client: readOnlyReplica, Script: firstWrite(readOnlyReplica), Module: writeAsScript(readOnlyReplica)},
+			Client: readOnlyReplica, Script: FirstWrite(readOnlyReplica), Module: writeAsScript(readOnlyReplica)},
 		{Name: "subscribed", Stage: StageState, When: traitSubscribed, Client: subscribed},
 		{Name: "start of a load", Stage: StageState, When: state.Loading, Client: awaitLoad},
 		{Name: "stale replica", Stage: StageState, When: state.Stale, Parallel: servesStaleData,
@@ -263,9 +263,9 @@ func readOnlyScript(c *Call) Verdict {
 	return refuseIf(c.Script().ReadOnly && c.flags&(command.Write|command.MayReplicate) != 0, errScriptWrites)
 }
 
-// firstWrite wraps rule so that it applies only to the first write of a client's script. A script that has changed data
+// FirstWrite wraps rule so that it applies only to the first write of a client's script. A script that has changed data
 // must finish.
-func firstWrite(rule Rule) Rule {
+func FirstWrite(rule Rule) Rule {
 	return func(c *Call) Verdict {
 		if !c.flags.Has(command.Write) || c.Script().Wrote || c.Client.Replays {
 			return Proceed()

@@ -38,6 +38,7 @@ func (e *Engine) Cron() (nextMs clock.Instant) {
 	e.Front.ClientsCron(hz)
 	e.Compactor.AgeFreed()
 	e.States.Set(state.MemoryLimited, e.Store.Limited())
+	e.reviewShortage()
 	e.Tracking.Limit()
 	e.HotKeys.Rotate()
 	e.Evictor.Continue()

@@ -25,21 +25,26 @@ const (
 // affordable is the admission rule that refuses a command for which the system has no memory. For EXEC it adds up the
 // needs of all queued commands.
 func affordable(c *Call) Verdict {
-	if t, done := c.Deferred().(*copying); done && t.whole || c.Queueing() {
-		return Proceed()
-	}
-	n, spare := 0, store.SpareForChanges
-	for cmd, argv := range c.Commands {
-		n += c.engine.demand.of(c.DB, cmd, argv)
-	}
+	n, spare := c.demand(), store.SpareForChanges
 	// Only an outermost command must leave the larger reserve: a transaction or script that has begun should finish.
 	if c.Flags().Has(command.DenyOOM) && c.engine.depth == 1 {
 		spare = store.SpareForWrites
 	}
-	if n == 0 || c.Store.Ensure(n, spare) {
+	if n == 0 || c.engine.ensure(n, spare) {
 		return Proceed()
 	}
 	return Refuse(c.Starved()).As(RefusedMemory)
+}
+
+// demand estimates how many bytes the call allocates in the store if it runs now.
+func (c *Call) demand() (n int) {
+	if t, done := c.Deferred().(*copying); done && t.whole || c.Queueing() {
+		return 0
+	}
+	for cmd, argv := range c.Commands {
+		n += c.engine.demand.of(c.DB, cmd, argv)
+	}
+	return n
 }
 
 // estimator estimates how much memory commands will allocate.
@@ -179,6 +184,7 @@ func (e *Engine) ClosedForMemory(cl *session.Client) bool { return cl != nil && 
 // RefuseUnread replies ErrNoMemory to a request that was discarded as it arrived, for lack of memory.
 func (e *Engine) RefuseUnread(cl *session.Client) {
 	e.warnStarved()
+	e.ensure(1, store.SpareForWrites) // That shows whether the request or the machine is at fault.
 	if cl.Multi != nil {
 		cl.Multi.Dirty = true
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"valkey/frontend/outlook"
 	"valkey/frontend/session"
 	"valkey/server/commands/families"
 	"valkey/server/engine"
@@ -56,6 +57,31 @@ func TestSmallRequestsForMuchMemoryAreRefused(t *testing.T) {
 			t.Errorf("%s: %s", call, got)
 		}
 	}
+}
+
+func TestOnlyOrdinaryWritesShowALackOfMemory(t *testing.T) {
+	s, exhaust := newLimited(t)
+	s.Config.MinSyncReplicas = 1
+	expect := func(when string, want outlook.Illness) {
+		t.Helper()
+		s.Engine.Cron()
+		if got := s.Engine.Illness(); got != want {
+			t.Errorf("%s, the illness is %q, want %q", when, got, want)
+		}
+	}
+	s.Do("SETRANGE", "text", "30000000", "x")
+	expect("with room", outlook.Well)
+	exhaust()
+	if got := s.Do("SETRANGE", "huge", "400000000", "x"); got != noMemory {
+		t.Fatal(got)
+	}
+	expect("after one client's huge request", outlook.LowMemory)
+	for n := range 200 {
+		s.Do("SETRANGE", strconv.Itoa(n), "500000", "x")
+	}
+	expect("after ordinary writes", outlook.NoMemory)
+	s.Do("DEL", "text")
+	expect("after a deletion", outlook.LowMemory)
 }
 
 func TestRestoreWithoutMemoryKeepsTheKey(t *testing.T) {

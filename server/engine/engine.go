@@ -53,7 +53,8 @@ type Engine struct {
 	// replayRefusal carries an error from Call.RefuseValue or Call.CheckDB to Replay, which clears it.
 	replayRefusal error
 	// starved is the last client that Call.Starved has closed, or nil.
-	starved *session.Client
+	starved  *session.Client
+	shortage shortage
 	// starvedWarningMs is the earliest time for the next log warning that the system refuses memory.
 	starvedWarningMs clock.Instant
 	// diskWarningMs is the earliest time for the next log warning that this replica's disk is failing.

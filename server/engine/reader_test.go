@@ -37,6 +37,7 @@ func TestRowsPassParallelReads(t *testing.T) {
 		// These admission checks never delay or refuse a read.
 		"maxmemory-clients", "tracking table", "disk error", "min-replicas", "read-only replica", "promotion",
 		"system memory", "write window", "restore", "replicated users", "saving module", "end of a failover",
+		"ill primary", "replicas' disks",
 	}
 	for name, s := range situations {
 		t.Run(name, func(t *testing.T) {

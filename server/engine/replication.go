@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"valkey/frontend/outlook"
 	"valkey/frontend/session"
 	"valkey/frontend/syncset"
 	"valkey/internal/hosts"
@@ -58,6 +59,9 @@ type StrictStatus struct {
 	Committed int64
 	// Obstacle says why a primary does not serve. It is empty if the primary serves.
 	Obstacle string
+	Illness  outlook.Illness
+	// Covered is set if the sentinels would make up for an illness of this server.
+	Covered bool
 }
 
 // Sync is what a client asks for with PSYNC or SYNC.

@@ -61,15 +61,15 @@ func notFromPrimary(c *Call) Verdict {
 
 const diskWarningPeriodMs = 10_000
 
-// onReplicaDiskError crashes a replica that cannot persist a write, so that no failover relies on it. With
-// replica-ignore-disk-write-errors the replica continues, and warns periodically. So does a replica whose AOF has no
-// base file yet: a restart would only bring another full sync, and the same failure.
+// onReplicaDiskError leaves a replica that cannot persist a write to the [DiskGuard], so that no failover relies on it.
+// With replica-ignore-disk-write-errors the replica continues, and warns periodically. So does a replica whose AOF has
+// no base file yet: a restart would only bring another full sync, and the same failure.
 func onReplicaDiskError(c *Call) Verdict {
 	if !c.Flags().Has(command.Write) || replaysAOF(c.Client) {
 		return Proceed()
 	}
 	if !c.Config.ReplicaIgnoreDiskWriteErrors && !errors.Is(c.Server.States.DiskError(), ErrNoBase) {
-		panic("this replica cannot write its primary's stream to disk, and replica-ignore-disk-write-errors is no")
+		Feature[DiskGuard](c.Server).ExitUnlessCovered()
 	}
 	if e, now := c.engine, c.Now(); now >= e.diskWarningMs {
 		e.diskWarningMs = now + diskWarningPeriodMs

@@ -252,6 +252,9 @@ func (s *Storage) CloseLog() {
 	}
 }
 
+// Unwritten returns how many bytes of the AOF are only in memory.
+func (s *Storage) Unwritten() int { return s.appending.log.Status().Buffered }
+
 // SyncDelays returns how long replies wait for the AOF's fsync; see [aof.Log.SyncDelays].
 func (s *Storage) SyncDelays() (lower, upper time.Duration, measured bool) {
 	if !s.schedule.Log.On {

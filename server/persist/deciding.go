@@ -29,6 +29,7 @@ func (s *Storage) stepAt(ev core.Event, now clock.Reading) (answer core.Answer) 
 			s.abortRewrite()
 		case core.Writes:
 			s.engine.States.SetDiskError(s.diskError(a))
+			s.engine.States.Set(state.AOFFails, s.appending.seen.Err != nil)
 		case core.Answer:
 			answer = a
 		case core.Note:
@@ -46,6 +47,7 @@ func (s *Storage) world() core.World {
 		Changes: e.Keyspace.Dirty(), Busy: s.Running(), Saving: s.Running(Save, Sync), Yielded: e.Busy(),
 		Held:       e.Switches.CronPaused || e.States.Any(state.Loading|state.AsyncLoading),
 		SavePoints: c.Save, StopWrites: c.StopWritesOnBgsaveError,
+		Insists: s.strict() && s.isReplica(), // It would be unfit for a failover meanwhile.
 		LogSize: a.seen.Size, BaseSize: a.seen.BaseSize, LogBroken: a.seen.Err != nil, LogDoubtful: a.seen.Doubtful,
 		Growth: c.AutoAofRewritePercentage, MinSize: c.AutoAofRewriteMinSize,
 	}

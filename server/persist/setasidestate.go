@@ -79,8 +79,8 @@ func (s *server) freeSpace(folder string) (bytes int64, known bool) {
 	return bytes, known
 }
 
-// CouldMakeRoom reports whether replaced AOFs would give way to a write that finds the disk full.
-func (s *Storage) CouldMakeRoom() bool { return s.keeper.Usage().RewrittenBytes > 0 }
+// Dispensable returns how many bytes of replaced AOFs the server would delete for a write that finds the disk full.
+func (s *Storage) Dispensable() int64 { return s.keeper.Usage().RewrittenBytes }
 
 // setsAside reports whether this server saves a copy of data that it is about to lose, according to the set-aside
 // directive. Under auto it does so if it has ever been in strict mode. Earlier releases wrote no marker file for that,

@@ -17,6 +17,8 @@ func (m *Mode) Status() *engine.StrictStatus {
 		State: string(r.State), Set: r.Last.Number.String(), Members: members(r.Last),
 		LeaseMs: m.rules.LeaseLeft(m.now).Milliseconds(), Committed: m.rules.Committed(),
 	}
+	s.Illness, _ = m.Illness()
+	s.Covered = m.rules.AwaitsSuccessor(m.now)
 	// Report at least 1 ms: health checks treat 0 as an outage, but a short lease that is renewed late is not one.
 	if r.Leased {
 		s.LeaseMs = max(s.LeaseMs, 1)

@@ -8,6 +8,7 @@ import (
 
 // Dropped is called when a replica's link has closed.
 func (m *Mode) Dropped(cl *session.Client) {
+	m.rules.LinkEnded(cl.Replica.Run)
 	if !m.isSuperseded(cl) {
 		m.rules.HungUp(cl.Replica.Run)
 	}

@@ -1,6 +1,7 @@
 package strict
 
 import (
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -64,6 +65,10 @@ type Mode struct {
 
 	presence  core.Presence
 	lastWrite core.LastWrite
+
+	diagnosis atomic.Pointer[diagnosis]
+	// illnessWarningAt is the earliest time at which the log may name an illness again.
+	illnessWarningAt time.Duration
 
 	beats beats
 	// answers is nil unless the server is a replica that follows a stream in strict mode.
@@ -178,6 +183,7 @@ func (m *Mode) sent() int64 {
 // data; on a replica, whether clients may be taking it for the primary.
 func (m *Mode) judge() {
 	m.history.SetUnled(!m.following() && m.rules.State() != syncset.Leading)
+	illness := m.diagnose()
 	if m.following() {
 		if m.Storage.Loading() {
 			m.naming.Loading(m.now)
@@ -187,6 +193,8 @@ func (m *Mode) judge() {
 	}
 	m.verdict = m.rules.Admit(m.now)
 	a := barrier.Access{HasSet: m.rules.State() == syncset.Leading, Serves: m.verdict == core.Serve}
+	a.Covered, a.Ill = m.rules.AwaitsSuccessor(m.now), illness.StopsWrites()
+	a.ReadOnly = m.rules.IsReadOnly(m.now)
 	if !a.Serves {
 		if why, lasting := m.obstacle(); lasting || m.verdict == core.Refuse {
 			a.Refusal, a.Fenced = m.forClients(why), m.data().Promised()

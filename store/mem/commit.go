@@ -65,6 +65,12 @@ func (a *Arena) extend(pages uint64) uint32 {
 // Limited reports whether the arena can run out of memory in the near future, so that writes should call Ensure.
 func (a *Arena) Limited() bool { return a.top.Load() > a.pages/2 || a.allowance() != Unlimited }
 
+// Room returns about how many more bytes can be allocated. Unlike Ensure, it commits nothing.
+func (a *Arena) Room() int {
+	committed := int(a.committed.Load()) << pageShift
+	return committed - a.Used() + min(a.allowance(), int(a.pages)<<pageShift-committed)
+}
+
 // Ensure reports whether n bytes can be allocated, in one piece or in many, with about spare bytes left over. It
 // commits the pages if necessary, so that the answer stays true even if something else takes system memory meanwhile.
 func (a *Arena) Ensure(n, spare int) bool {

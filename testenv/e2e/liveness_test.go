@@ -18,11 +18,11 @@ import (
 func askAlive(t *testing.T, c *testenv.Client) time.Duration {
 	t.Helper()
 	reply := c.Do("SLAVEOF", "SYNC", outlook.LivenessOrder)
-	blocked, ok := outlook.ParseAlive(fmt.Sprint(reply))
+	life, ok := outlook.ParseLife(fmt.Sprint(reply))
 	if !ok {
 		t.Fatalf("the answer is %v", reply)
 	}
-	return blocked
+	return life.Blocked
 }
 
 func TestServerShowsLifeWhileItsEngineStandsStill(t *testing.T) {

@@ -37,6 +37,7 @@ type server struct {
 	changedAt  time.Duration
 	frozen     bool
 	occupation occupation
+	illness    illness
 	flow       flow
 	// skew is the error of the wall clock.
 	skew  time.Duration

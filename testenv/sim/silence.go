@@ -32,6 +32,19 @@ func (f *Fleet) hangDisk(s *server, away time.Duration) {
 	s.occupation.diskSince = f.Now
 }
 
+// illness is what one process says of its health for a time. It goes on serving, which is the harder case for safety.
+type illness struct {
+	kind         outlook.Illness
+	run          string
+	since, until time.Duration
+}
+
+// sicken has s name an illness for the duration away.
+func (f *Fleet) sicken(s *server, kind outlook.Illness, away time.Duration) {
+	f.Logf("%s %s", s.addr(), kind.Reason())
+	s.illness = illness{kind, s.run(), f.Now, f.Now + away}
+}
+
 func (s *server) isBusy() bool { return s.up && s.frozen && s.occupation.busy }
 
 // showsLife reports whether the process takes liveness connections. Without a recovery time no sentinel cares.
@@ -42,9 +55,12 @@ func (s *server) showsLife() bool {
 // alive is the answer on a liveness connection.
 func (s *server) alive() string {
 	if since := s.occupation.diskSince; s.isBusy() && since != 0 {
-		return outlook.FormatAlive(s.w.Now - since)
+		return outlook.Life{Blocked: s.w.Now - since}.String()
 	}
-	return outlook.FormatAlive(0)
+	if ill := s.illness; s.minSync > 0 && ill.run == s.run() && s.w.Now < ill.until {
+		return outlook.Life{Illness: ill.kind, IllFor: s.w.Now - ill.since}.String()
+	}
+	return outlook.Life{}.String()
 }
 
 // isUnread reports whether the far end reads nothing from c now.

@@ -295,6 +295,7 @@ func (s *server) obey(word string) string {
 	}
 	r.TakesHints = r.TakesHints && !s.strict.older
 	r.TakesSilence = r.TakesSilence && !s.strict.older
+	r.TakesAdvice = r.TakesAdvice && !s.strict.older
 	r.TakesChoice = r.TakesChoice && !s.strict.older
 	r.Pristine = r.Pristine && !s.strict.older
 	for _, o := range s.check.f.Servers {

@@ -145,7 +145,24 @@ func (u *SetUpdater) question(s *insync.Server) syncset.Order {
 		o.Verb = syncset.Named
 	}
 	o.Hint, o.Silence = u.hints(u.Judge.Owner.Observed(s).Server)
+	if o.Silence != 0 && s.Report.TakesAdvice && f.Config.RecoverWithin != 0 {
+		o.Advice = u.advice(s)
+	}
 	return o
+}
+
+// advice returns what the health of the other servers means for s, or "" if it should act as Valkey does.
+func (u *SetUpdater) advice(s *insync.Server) syncset.Advice {
+	switch o := u.Judge.Owner; {
+	case s != o.Primary && o.Primary.Report.TakesAdvice && o.Observed(s).ShowsLife():
+		return syncset.Covered
+	case s != o.Primary:
+	case len(o.Diskless()) > 0:
+		return syncset.ReadOnly
+	case u.Judge.Covers():
+		return syncset.Covered
+	}
+	return ""
 }
 
 // hints returns the timeouts to suggest to s, or 0 for one that its release does not take. The lease is short enough to

@@ -145,6 +145,7 @@ func (o *Owner) list() {
 		s.AskedAt = c.ReportAsked
 		s.Loading = c.Informed() && c.Loading
 		s.Gone = c.Gone() && !c.OutlastsDisk()
+		s.takeHealth(c.Server)
 		s.KeepsData = c.KeepsData || hasWhatWasLost(c, f.Current())
 		if c.Lineage != classify.None {
 			s.Generation = len(o.survey.Histories) - c.Lineage
@@ -333,6 +334,9 @@ func (o *Owner) Exclusion(replica *observe.Server) string {
 	s := o.of(replica)
 	if o.Electable(s) && o.isOvertaken(s) {
 		return string(lacksWrites)
+	}
+	if o.Electable(s) && o.Leaving.Run != "" && !s.isBetterOffThan(o.Leaving.Illness) {
+		return "it " + s.Illness.Reason()
 	}
 	untried := func(t *Server) bool { return o.Electable(t) && !t.Stranded }
 	if o.Electable(s) && s.Stranded && slices.ContainsFunc(o.spares(), untried) {

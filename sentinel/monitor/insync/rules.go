@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"valkey/frontend/outlook"
 	"valkey/frontend/syncset"
 	"valkey/sentinel/ledger"
 )
@@ -52,6 +53,12 @@ type Server struct {
 	// Stranded is set if the server was made the primary but could commit no writes, and no other primary has served
 	// since.
 	Stranded bool
+	// Illness is what the server has lately said of its health.
+	Illness outlook.Illness
+	// IgnoresDisk is set if the operator lets the server count as a replica without its disk.
+	IgnoresDisk bool
+	// LacksDisk is set while the server cannot write its AOF, unless IgnoresDisk is.
+	LacksDisk bool
 	// KeepsData is set for a replica that has data which the primary has lost in a restart.
 	KeepsData bool
 	// Generation says which of the fleet's replication ids the server has, counted from 1 for the oldest; 0 for none.
@@ -114,6 +121,9 @@ type Situation struct {
 	// Settled is set once no server has started or changed its role for a while. Servers that are still silent by then may
 	// be gone for good, and not merely slow to start.
 	Settled bool
+	// Leaving is the ill primary that is being replaced, or zero. Unfit is the same, but lasts until its successor has had
+	// time to serve.
+	Leaving, Unfit IllPrimary
 
 	Same func(a, b ledger.Addr) bool
 }
@@ -273,7 +283,7 @@ func (v *Situation) Next() (x syncset.Set, why string) {
 		case fault != "" && enough:
 			reasons = append(reasons, m.Address+" "+fault)
 		case v.doesWithout(m.Run):
-			reasons = append(reasons, m.Address+" is slow")
+			reasons = append(reasons, m.Address+" "+v.weakness(m.Run))
 		default:
 			x.Members = append(x.Members, m)
 		}
@@ -304,10 +314,22 @@ func (v *Situation) isSlow(run string) bool {
 	return v.Leads() && slices.Contains(v.Primary.Report.Slow, run)
 }
 
-// doesWithout reports whether the in-sync set is better off without the replica with the given run id: it is slow, and
-// at least min-sync-replicas healthy in-sync replicas are not.
+// weakness returns what makes the replica with the given run id a last resort for the in-sync set, or "".
+func (v *Situation) weakness(run string) string {
+	switch {
+	case v.lacksDisk(run):
+		return outlook.AOFFails.Reason()
+	case v.isSlow(run):
+		return "is slow"
+	}
+	return ""
+}
+
+// doesWithout reports whether the in-sync set is better off without the replica with the given run id: it has a
+// weakness, and at least min-sync-replicas sound members have none.
 func (v *Situation) doesWithout(run string) bool {
-	return v.isSlow(run) && len(slices.DeleteFunc(v.sound(), v.isSlow)) >= v.Primary.Report.Min
+	isWeak := func(run string) bool { return v.weakness(run) != "" }
+	return isWeak(run) && len(slices.DeleteFunc(v.sound(), isWeak)) >= v.Primary.Report.Min
 }
 
 // fault returns why m should leave the in-sync set, or "" if it should stay. While the primary leads, its report
@@ -321,6 +343,8 @@ func (v *Situation) fault(m syncset.Member) string {
 		return "may not be promoted"
 	case v.Leads() && slices.Contains(v.Primary.Report.Silent, m.Run):
 		return "does not acknowledge"
+	case s != nil && m.Run == v.Unfit.Run && s.Report.Last.Primary().Run == m.Run:
+		return v.Unfit.Illness.Reason()
 	case !primaryDecides && (s == nil || !s.Answers || s.Gone):
 		return "is gone"
 	case s != nil && s.Stranded && s.Report.Last.Primary().Run == m.Run:

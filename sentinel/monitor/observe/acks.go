@@ -71,5 +71,6 @@ func (s *Server) CouldResumeFrom(source *Server) bool {
 // OutlastsDisk reports whether the replica s refuses PING for its failed disk, but runs and goes on replicating.
 func (s *Server) OutlastsDisk() bool {
 	refusesPing := s.Up() && s.LastPong > s.LastGood && s.Fleet.Now-s.LastPong <= contactFresh*s.Fleet.Timings.PingPeriod
-	return refusesPing && s.Role == RoleReplica && s.Profile.Refusal == outlook.DiskError && s.Profile.IgnoresDisk
+	goesOn := s.Profile.Refusal == outlook.DiskError && s.Profile.IgnoresDisk || s.RecentIllness().IsDiskError()
+	return refusesPing && s.Role == RoleReplica && goesOn
 }

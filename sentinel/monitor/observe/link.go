@@ -401,7 +401,9 @@ func (l *Link) pong(r Reply) {
 	text := strings.TrimPrefix(r.Text, "-")
 	why := r.Text
 	l.LastPong = now
-	if strings.HasPrefix(text, "PONG") || strings.HasPrefix(text, "LOADING") || strings.HasPrefix(text, "MASTERDOWN") {
+	isValid := strings.HasPrefix(text, "PONG") || strings.HasPrefix(text, "LOADING") ||
+		strings.HasPrefix(text, "MASTERDOWN")
+	if s := l.Server(); isValid || s != nil && s.explains(text) {
 		gap = max(now-l.LastGood, 1)
 		why = ""
 		l.LastGood = now

@@ -12,9 +12,6 @@ import (
 const (
 	// questionsPerSilence is how often a server is asked whether it lives, within the silence that it is allowed.
 	questionsPerSilence = 4
-	// DiskRest is how long a primary with a slow or hanging disk keeps its role after any failover. The primary's load may
-	// be what makes a disk slow, and the role must not then keep moving from server to server.
-	DiskRest = 5 * time.Minute
 	// livenessLapse is how long a liveness connection may fail before that is worth a warning.
 	livenessLapse = 5 * time.Second
 )
@@ -26,8 +23,11 @@ type liveness struct {
 	link   *Link
 	// heardAt is when the server last answered here; 0 if it never has.
 	heardAt time.Duration
-	// blocked is how long its disk had hung by then.
-	blocked time.Duration
+	// life is that answer.
+	life outlook.Life
+	// lastIllness is the last illness that the server has named, and illAt is when.
+	lastIllness outlook.Illness
+	illAt       time.Duration
 }
 
 // TendLiveness opens or closes the liveness connection, as the settings and the server's release require.
@@ -85,14 +85,13 @@ func (s *Server) lifeless() bool {
 	return f.Timer.Due(due)
 }
 
-// workedAt returns when the server last lived and did not wait for its disk. Only strict mode counts the disk, since a
-// failover loses nothing there.
+// workedAt returns when the server last lived and, if it is a strict replica, did not wait for its disk. For the
+// primary that wait is an illness, which counts only if another server is better off.
 func (l *liveness) workedAt() time.Duration {
-	f := l.server.Fleet
-	if rests := f.MovedAt != 0 && f.Now < f.MovedAt+DiskRest; rests || l.server.MinSync == 0 {
+	if s := l.server; s == s.Fleet.Current() || s.MinSync == 0 {
 		return l.heardAt
 	}
-	return l.heardAt - l.blocked
+	return l.heardAt - l.life.Blocked
 }
 
 // LivenessGap returns why the recovery time would not apply to a server that answers, or "" if it would.
@@ -125,23 +124,27 @@ func (l *liveness) question() []string { return outlook.LivenessCommand() }
 func (l *liveness) authProblem() *warning.Kind { return l.server.authProblem() }
 
 func (l *liveness) pace() pace {
-	config := &l.server.Fleet.Config
-	return pace{
-		downAfter: config.DownAfter, recoverWithin: config.RecoverWithin,
-		pingEvery: config.Timers().Silence() / questionsPerSilence,
+	s, config := l.server, &l.server.Fleet.Config
+	every := config.Timers().Silence() / questionsPerSilence
+	if illness, lasts := s.Illness(); illness.StopsWrites() && lasts < config.Timers().Silence() {
+		every = min(every, max(config.Timers().Silence()-lasts, every/questionsPerSilence))
 	}
+	return pace{downAfter: config.DownAfter, recoverWithin: config.RecoverWithin, pingEvery: every}
 }
 
 func (l *liveness) connected() {}
 
 func (l *liveness) ponged(text string, gap time.Duration) {
 	s, isBack := l.server, l.isStale()
-	if blocked, ok := outlook.ParseAlive(text); ok {
-		l.heardAt, l.blocked = s.Fleet.Now, blocked
+	if life, ok := outlook.ParseLife(text); ok {
+		l.heardAt, l.life = s.Fleet.Now, life
+		if life.Illness != outlook.Well {
+			l.lastIllness, l.illAt = life.Illness, s.Fleet.Now
+		}
 	} else if gap == 0 {
 		l.link.disconnect(env.Commands) // The next connection logs in again.
 	}
-	if s.Down() || isBack {
+	if illness, _ := s.Illness(); s.Down() || isBack || illness.StopsWrites() {
 		s.touch()
 	}
 }

@@ -51,6 +51,7 @@ type Judge struct {
 	verdict, pause, lineage, synced Turn
 	stopping                        stopping
 	slowDisk                        slowDisk
+	lastMove                        lastMove
 }
 
 // Turn staggers the proposals that every watcher could make. The Raft leader goes first, and each other watcher half a
@@ -79,13 +80,14 @@ func (t *Turn) Come(f *observe.Fleet, needed bool, delay time.Duration) bool {
 // Examine sets the sdown flag of every instance.
 func (j *Judge) Examine() {
 	f := j.Fleet
+	j.examineIllness()
 	if fault := j.primaryFault(); f.Primary.Judge(fault != "", fault) && f.Primary.Down() {
 		f.FreshAfter = f.Now
 	}
 	for _, s := range f.Replicas {
 		// The sentinel that runs a failover lists the new primary as a replica until it switches over, so PrimaryFault
 		// applies to replicas too.
-		fault := cmp.Or(j.absence(s), j.Owner.PrimaryFault(s))
+		fault := cmp.Or(j.illness(s), j.absence(s), j.Owner.PrimaryFault(s))
 		if s.Judge(fault != "", fault) && f.Primary.CrashDue() != 0 {
 			// Examine the primary again: declaring it crashed may have been waiting for this replica's state to change.
 			f.Timer.Touch()
@@ -115,6 +117,8 @@ func (j *Judge) primaryFault() string {
 		return "restarting"
 	case s.Role == observe.RoleReplica && f.Timer.Due(s.RoleSince+f.Config.DownAfter+j.demotionGrace()):
 		return "reports to be a replica"
+	case j.illness(s) != "":
+		return j.illness(s)
 	case absence != "":
 		return absence
 	case j.Survey.Reborn && !j.Owner.Promised():
@@ -145,7 +149,7 @@ func (j *Judge) Propose() {
 	p := j.Fleet.Agreed
 	s := j.Fleet.Current()
 	if f.Failover() != nil {
-		j.slowDisk.restsUntil = f.Now + observe.DiskRest
+		j.slowDisk.restsUntil = f.Now + illnessRest
 	}
 	if p == nil || !j.Proposer.Ready() || !f.Same(s.Addr, p.Addr) {
 		return

@@ -141,6 +141,10 @@ var strictFields = []field{
 	strict("sync_receipt_bytes", func(r *reading, _ *engine.StrictStatus) any { return r.repl.Receipts.Bytes }),
 	strict("sync_recovered_sessions", func(r *reading, _ *engine.StrictStatus) any { return r.repl.Receipts.Recovered }),
 	strict("sync_unproven_sessions", func(r *reading, _ *engine.StrictStatus) any { return r.repl.Receipts.Unproven }),
+	strict("sync_replaceable", func(_ *reading, s *engine.StrictStatus) any { return s.Covered }),
+	strict("sync_illness", func(_ *reading, s *engine.StrictStatus) any {
+		return report.Unless(s.Illness == outlook.Well, string(s.Illness))
+	}),
 	strict("sync_obstacle", func(_ *reading, s *engine.StrictStatus) any {
 		return report.Unless(s.Obstacle == "", s.Obstacle)
 	}),

@@ -18,6 +18,6 @@ func showLife(c *engine.Call) error {
 	if liveness == nil || !c.MayBlock() || c.Client.IsReplica() || !liveness.Adopt(c.Client) {
 		return errLiveness
 	}
-	c.Reply.Simple(outlook.FormatAlive(0))
+	c.Reply.Simple(outlook.Life{}.String())
 	return nil
 }

@@ -13,6 +13,7 @@ const (
 	Replica                       // The server replicates a primary.
 	Stale                         // The link to the primary is down.
 	Disk                          // Writes cannot be made durable. See Register.SetDiskError.
+	AOFFails                      // The AOF takes no writes. It implies Disk, which a failed snapshot also sets.
 	FewReplicas                   // Fewer replicas are connected and up to date than min-replicas-to-write asks for.
 	Busy                          // A command has yielded, so the data is in the middle of a change.
 	Paused                        // A pause is in force, or has expired and not been removed yet.
@@ -21,7 +22,7 @@ const (
 	StreamBlocked                 // Nothing may be added to the replication stream.
 	Restoring                     // A backup is about to replace the data.
 	Congested                     // The replicas are behind, so background work must not add to the stream.
-	Unleased                      // A strict primary has no lease, so background work must not change the data.
+	Unleased                      // A strict primary may lose its role, so background work must not change the data.
 	ModuleWork                    // A module has callbacks to run before the running command ends.
 	ModuleWatches                 // A module filters commands, or is told how they end.
 	ModuleExpiry                  // A module is told of keys that expire.

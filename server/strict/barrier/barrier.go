@@ -26,7 +26,7 @@ type Barrier struct {
 	// reaches caches how much of the data each command can read or change, indexed by Decl.ID.
 	reaches []reach
 
-	// The next five fields are the barrier's bits among the engine's states.
+	// The next six fields are the barrier's bits among the engine's states.
 
 	// enabled is set while the server is a primary in strict mode.
 	enabled state.Set
@@ -38,6 +38,8 @@ type Barrier struct {
 	marking state.Set
 	// graced is set while the primary refuses commands, except that those of newly connected clients wait; see [grace].
 	graced state.Set
+	// readOnly is set while access.ReadOnly is.
+	readOnly state.Set
 
 	// access is what the primary may do. It is meaningful only while enabled is set.
 	access   Access
@@ -74,6 +76,11 @@ type Access struct {
 	// Fenced means that the primary refuses commands and may have been replaced. A refusal then also closes the
 	// connection, since most client libraries ask a sentinel again only when they reconnect.
 	Fenced bool
+
+	// Covered means that a successor would take over if this primary fell ill, and Ill that it has.
+	Covered, Ill bool
+	// ReadOnly means that too few in-sync replicas could store a write.
+	ReadOnly bool
 }
 
 // former is what a replica in strict mode remembers of having been the primary, or of having been announced as the
@@ -100,7 +107,7 @@ func Attach(e *engine.Engine) *Barrier {
 	b := &Barrier{
 		server: &e.Parts, reaches: make([]reach, e.Cmds.Len()),
 		enabled: e.States.New(), notServing: e.States.New(), throttled: e.States.New(), marking: e.States.New(),
-		graced: e.States.New(),
+		graced: e.States.New(), readOnly: e.States.New(),
 	}
 	for id := range b.reaches {
 		b.reaches[id] = reachOf(e.Cmds.Decl(id))
@@ -108,6 +115,10 @@ func Attach(e *engine.Engine) *Barrier {
 	b.throttle.line = e.Waiting.NewLine()
 	engine.Register[*Barrier](e, b)
 	for _, check := range []engine.Check{
+		{Name: "ill primary", Stage: engine.StageMemory, When: state.Disk | state.MemoryLimited,
+			Parallel: engine.PassesReads, Client: b.awaitSuccessor, Retry: b.awaitSuccessor},
+		{Name: "replicas' disks", Stage: engine.StageState, When: b.readOnly, Parallel: engine.PassesReads,
+			Client: refuseUnstored, Script: engine.FirstWrite(refuseUnstored)},
 		{Name: "former primary", Stage: engine.StageDelay, When: state.Replica, Parallel: b.misleadsNobody,
 			Client: b.formerPrimary},
 		{Name: "lease", Stage: engine.StageDelay, When: b.notServing, Client: b.awaitLease, Retry: b.awaitLease},
@@ -180,7 +191,9 @@ func (b *Barrier) Reconsider() {
 func (b *Barrier) allow(a Access) {
 	b.access = a
 	b.server.States.Set(state.StreamBlocked, !a.HasSet)
-	b.server.States.Set(b.notServing|state.Unleased, !a.Serves)
+	b.server.States.Set(b.notServing, !a.Serves)
+	b.server.States.Set(state.Unleased, !a.Serves || a.Covered && a.Ill)
+	b.server.States.Set(b.readOnly, a.ReadOnly)
 	b.server.Pauses.Recheck()
 }
 

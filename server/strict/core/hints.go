@@ -38,6 +38,7 @@ func (h *hint) or(fallback, now time.Duration) time.Duration {
 func (s *Server) Hinted(o syncset.Order, now time.Duration) {
 	s.lease.offer(o.Hint, syncset.LeaseMin, now)
 	s.silence.offer(o.Silence, timers.SilenceMin, now)
+	s.health.advised(o.Advice, now)
 }
 
 // Hint returns the shortest lease length that a sentinel has recently suggested, or else the full syncset.Lease.

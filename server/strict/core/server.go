@@ -106,6 +106,7 @@ type Server struct {
 	primaryTerms primaryTerms
 
 	lease, silence hint
+	health         health
 	// turnedAt is when the last batch began.
 	turnedAt time.Duration
 
@@ -119,7 +120,7 @@ type Server struct {
 
 // New returns the Server of a process that has just started, as a primary without an in-sync set.
 func New(id Identity, minReplicas int) *Server {
-	return &Server{id: id, min: minReplicas, bound: never, lapsed: never}
+	return &Server{id: id, min: minReplicas, bound: never, lapsed: never, health: newHealth()}
 }
 
 // Identity returns the ids by which in-sync sets name this process.
@@ -155,6 +156,7 @@ func (s *Server) resign() {
 	s.next, s.term = nil, nil
 	s.lapsed = never
 	s.gauges = nil
+	s.health.standstill = standstill{}
 }
 
 // State returns whether the server is a replica, or a primary that leads an in-sync set, waits to lead one, or has
@@ -319,7 +321,7 @@ func (s *Server) Report(d Data, now time.Duration) syncset.Report {
 		Run: s.id.Run, Data: s.id.Data, Min: s.min, State: s.State(), Pledge: s.pledge, Last: d.Last, Offset: d.Offset,
 		Leased: s.Leased(now), HasAncestry: true, Ancestry: d.Ancestry, Stake: s.stake(d), Damaged: d.Damaged,
 		Noted: d.Noted, Unprotected: d.unprotected(), Stopped: s.stopped, Yields: true, TakesHints: true,
-		TakesChoice: true, TakesSilence: true, Pristine: d.Pristine || d.unwritten(),
+		TakesChoice: true, TakesSilence: true, TakesAdvice: true, Pristine: d.Pristine || d.unwritten(),
 	}
 	if s.next != nil {
 		r.Next = s.next.Number

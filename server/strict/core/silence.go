@@ -27,10 +27,12 @@ func (s *Server) Turn(sent int64, now time.Duration) {
 	if gap > ProbePeriod { // The sentinels could not repeat their hints meanwhile.
 		s.lease.until += gap - passed
 		s.silence.until += gap - passed
+		s.health.prolongAdvice(gap - passed)
 	}
 	if s.term == nil {
 		return
 	}
+	s.health.standstill.turn(s.ackedByEnough(), sent, passed)
 	for _, g := range s.gauges {
 		if g.debt.Acked < sent {
 			g.debt.For += passed

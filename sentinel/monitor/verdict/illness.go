@@ -1,0 +1,66 @@
+package verdict
+
+import (
+	"time"
+
+	"valkey/frontend/outlook"
+	"valkey/sentinel/ledger"
+	"valkey/sentinel/monitor/insync"
+	"valkey/sentinel/monitor/observe"
+)
+
+// One rule covers every illness of a strict primary under a recovery time: if it has not been able to store or commit
+// writes for as long as it might have been silent, and a failover would help, it counts as down.
+
+// illnessRest is how long an illness that may have come with the role causes no second failover.
+const illnessRest = 5 * time.Minute
+
+// lastMove is the last failover away from an ill primary.
+type lastMove struct {
+	illness outlook.Illness
+	at      time.Duration
+}
+
+// Covers reports whether this sentinel would replace the primary for the illness that it has, or for any other if it
+// is well.
+func (j *Judge) Covers() bool {
+	f, o := j.Fleet, j.Owner
+	if !o.Active || f.Config.RecoverWithin == 0 || j.Pauses.Hold() {
+		return false
+	}
+	illness, _ := f.Current().Illness()
+	hasFollowed := illness.MayFollowRole() && illness == j.lastMove.illness && f.Now < j.lastMove.at+illnessRest
+	return j.isReplacingIll() || !hasFollowed && o.IsBetterOffWithout(illness)
+}
+
+// isReplacingIll reports whether a failover away from an ill primary has yet to promote its candidate.
+func (j *Judge) isReplacingIll() bool {
+	fo := j.Fleet.Failover()
+	return j.Owner.Leaving.Run != "" && fo != nil && fo.State != ledger.Following
+}
+
+// examineIllness decides whether the primary steps aside, and leaves the result in Owner.Leaving.
+func (j *Judge) examineIllness() {
+	f, s, leaving := j.Fleet, j.Fleet.Current(), &j.Owner.Leaving
+	if j.isReplacingIll() {
+		return
+	}
+	if leaving.Run != "" && leaving.Run != s.Report.Run {
+		j.lastMove = lastMove{leaving.Illness, f.Now}
+	}
+	*leaving = insync.IllPrimary{}
+	if illness, lasts := s.Illness(); illness.StopsWrites() && lasts >= f.Config.Timers().Silence() && j.Covers() {
+		*leaving = insync.IllPrimary{Run: s.Report.Run, Illness: illness}
+	}
+	if leaving.Run != "" || f.Now >= j.lastMove.at+f.Config.RecoverWithin {
+		j.Owner.Unfit = *leaving
+	}
+}
+
+// illness returns why s has to step aside, or "".
+func (j *Judge) illness(s *observe.Server) string {
+	if s != j.Fleet.Current() {
+		return ""
+	}
+	return j.Owner.Leaving.Illness.Reason()
+}

@@ -1,0 +1,89 @@
+package server
+
+import (
+	"os"
+	"sync/atomic"
+	"syscall"
+
+	"valkey/frontend/outlook"
+	"valkey/frontend/shell"
+	"valkey/internal/clock"
+	"valkey/internal/vfs"
+)
+
+const (
+	// unwrittenMax is how many bytes of its AOF a replica keeps in memory while its disk fails.
+	unwrittenMax = 64 << 20
+	// unwrittenMargin is how many bytes of memory must remain free meanwhile.
+	unwrittenMargin = 1 << 20
+	// nearlyFull is the free space, in bytes, below which a server is no better off than one with a full disk.
+	nearlyFull = 1 << 20
+)
+
+// health gathers what a server tells the sentinels about its illness, and implements engine.DiskGuard.
+type health struct {
+	s *Server
+	// isWatched is set while the server is in strict mode, and a sentinel has a recovery time.
+	isWatched atomic.Bool
+	pulse     pulse
+	// disk finds a full disk before a write does. The AOF's last block may have room for many writes, and an ill primary
+	// sends none.
+	disk   diskProbe
+	isFull atomic.Bool
+}
+
+// tend runs in each tick, under the engine lock.
+func (h *health) tend(now clock.Instant) {
+	s, c := h.s, h.s.config
+	isWatched := c.MinSyncReplicas > 0 && s.liveness.open.Load() > 0
+	if h.isWatched.Swap(isWatched) != isWatched {
+		h.pulse.setRunning(isWatched, &s.workers)
+	}
+	h.isFull.Store(c.Appendonly && h.disk.full.Load() && s.storage.Dispensable() < nearlyFull)
+	if isWatched && c.Appendonly {
+		folder := shell.PathInDir(c, c.Appenddirname)
+		h.disk.begin(now, func() error { return checkRoom(folder) })
+	}
+}
+
+// checkRoom returns ENOSPC if the disk of folder is full, or nearly so.
+func checkRoom(folder string) error {
+	switch free, _, known := vfs.Space(vfs.OS{}, folder); {
+	case !known || free >= nearlyFull:
+		return nil
+	case free == 0: // Root may still have its reserved blocks.
+		return vfs.TryWrite(folder)
+	}
+	return syscall.ENOSPC
+}
+
+// life returns the answer to a sentinel's liveness question. It takes no lock.
+func (h *health) life() outlook.Life {
+	l := outlook.Life{Blocked: h.s.storage.Overdue()}
+	if !h.isWatched.Load() {
+		return l
+	}
+	l.Illness, l.IllFor = h.s.strict.Illness()
+	switch starved := h.pulse.starvedFor(); {
+	case l.Illness.StopsWrites():
+	case starved > 0:
+		l.Illness, l.IllFor = outlook.NoCPU, starved
+	case h.isFull.Load():
+		l.Illness = outlook.LowDisk
+	}
+	return l
+}
+
+// ExitUnlessCovered implements engine.DiskGuard.
+func (h *health) ExitUnlessCovered() {
+	s, why := h.s, "replica-ignore-disk-write-errors is no"
+	if s.strict.OutlastsDisk() {
+		if s.storage.Unwritten() < unwrittenMax && s.engine.Memory.HasMargin(1<<10, unwrittenMargin) {
+			return
+		}
+		why = "it has no memory for more of them"
+	}
+	s.log.Error().Err(s.engine.States.DiskError()).Msg("Exiting: this replica cannot store its primary's writes, and " +
+		why + ". Free some space or repair the disk, and start it again")
+	os.Exit(crashCode)
+}
