@@ -8,10 +8,12 @@ type Decoder struct {
 	// Progress is the server's latest progress report. Its flags Idle and Listens are cleared as soon as any further byte
 	// arrives, since the session may then no longer be idle.
 	Progress Progress
-	State    []byte
+	State    State
 	Waiting  []byte
 	// Token is zero until the server has sent one.
 	Token RecoveryToken
+	// Obstacle says why Progress has no recovery point. It is empty if the server has given no reason.
+	Obstacle []byte
 
 	// Provisional is the number of bytes for the client decoded since the last recovery point, or 0 if there is no
 	// recovery point.
@@ -78,6 +80,9 @@ func (d *Decoder) begin() bool {
 	case KindRecoveryToken:
 		d.token = nil
 		return d.left == RecoveryTokenBytes
+	case KindObstacle:
+		d.Obstacle = nil
+		return d.left <= obstacleBytesMax
 	case KindProgress:
 		return d.left >= progressBytes && d.left <= progressBytes+recoveryPointBytesMax
 	case KindRaw, KindLost:
@@ -103,6 +108,8 @@ func (d *Decoder) body(data, part []byte) []byte {
 		d.waiting = append(d.waiting, part...)
 	case KindRecoveryToken:
 		d.token = append(d.token, part...)
+	case KindObstacle:
+		d.Obstacle = append(d.Obstacle, part...)
 	case KindProgress:
 		d.have += copy(d.head[d.have:], part)
 	case KindRaw:
@@ -122,18 +129,17 @@ func (d *Decoder) end() bool {
 		return true
 	}
 	point, ok := parseProgress(frame[headerBytes:])
-	if !ok {
+	if !ok || d.state != nil && !d.State.follow(d.state) {
 		return false
 	}
+	d.state = nil
 	d.Progress, d.HasProgress = point, true
 	d.Provisional = point.Ahead
 	if point.Flags.Has(CrashProtected) {
 		d.RecoveryPoints++
+		d.Obstacle = nil
 	}
 	d.Waiting, d.waiting = d.waiting, nil
-	if d.state != nil {
-		d.State, d.state = d.state, nil
-	}
 	if d.token != nil {
 		d.Token, d.token = RecoveryToken(d.token), nil
 	}

@@ -20,4 +20,6 @@
 //	KEEPSESSION 1 RESUME terms                              ──▶ an Outcome, and the state that it announces
 //	that state, or else the last one and the RecoveryPoint's Replay
 //	KEEPSESSION                                             ──▶ +OK, and then frames
+//
+// A state that has come as a Delta goes to the next server as plain requests; see State.
 package keep

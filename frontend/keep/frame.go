@@ -19,11 +19,12 @@ type Kind byte
 // The kinds of frames.
 const (
 	KindData          Kind = 'D' // bytes to forward to the client
-	KindState         Kind = 'S' // the requests that rebuild the session on another server
+	KindState         Kind = 'S' // the requests that rebuild the session on another server, or a Delta
 	KindWaiting       Kind = 'W' // a blocked request that was consumed, and that the next server must run
 	KindProgress      Kind = 'C' // a progress report; see Progress
 	KindRaw           Kind = 'R' // The client has become a replica; all further output is unframed.
 	KindRecoveryToken Kind = 'T' // the session's secret RecoveryToken, needed to recover it after a crash
+	KindObstacle      Kind = 'O' // why the next progress reports have no recovery point, as text for the log
 	KindLost          Kind = 'L' // The server abandons the session; only the next primary can tell which requests ran.
 )
 

@@ -34,7 +34,7 @@ func TestFramesInPiecesOfEverySize(t *testing.T) {
 	}
 	for size := range len(stream) {
 		d, data, err := decode(stream, size+1)
-		if err != nil || string(data) != keep.OK || string(d.State) != "state" || d.Progress != point {
+		if err != nil || string(data) != keep.OK || string(d.State.Script()) != "state" || d.Progress != point {
 			t.Errorf("in pieces of %d: %q, %+v, %v", size+1, data, d, err)
 		}
 	}
@@ -53,6 +53,8 @@ func FuzzDecoder(f *testing.F) {
 	f.Add(keep.AppendHeader([]byte(recoverable+version1+recoverable), keep.KindLost, 0), uint8(4))
 	f.Add(append(keep.AppendHeader(nil, keep.KindRaw, 0), "raw"...), uint8(0))
 	f.Add(keep.AppendHeader(nil, keep.KindState, keep.CarriedMax+1), uint8(1))
+	f.Add(report.Append(frame(keep.KindState, firstDelta)), uint8(2))
+	f.Add(frame(keep.KindObstacle, "why"), uint8(2))
 	f.Fuzz(func(t *testing.T, stream []byte, size uint8) {
 		whole, wantData, wantErr := decode(stream, len(stream)+1)
 		d, data, err := decode(stream, int(size)+1)

@@ -24,6 +24,9 @@ type Terms struct {
 	// have run there. A receipt (the replicated record of which requests have run) can show that more have run.
 	Sent uint64 `json:"sent,omitempty"`
 
+	// Deltas says that the front port understands a Delta and KindObstacle. Those up to 0.7.0 do not.
+	Deltas bool `json:"deltas,omitempty"`
+
 	Recovery *Recovery `json:"recovery,omitempty"`
 }
 

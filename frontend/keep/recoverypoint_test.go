@@ -107,6 +107,8 @@ func TestMalformedFrames(t *testing.T) {
 	for name, stream := range map[string][]byte{
 		"a short token":                     frame(keep.KindRecoveryToken, "0123456789abcde"),
 		"a long token":                      frame(keep.KindRecoveryToken, "0123456789abcdefg"),
+		"a long obstacle":                   keep.AppendHeader(nil, keep.KindObstacle, 1<<10+1),
+		"a delta without its beginning":     report.Append(frame(keep.KindState, secondDelta)),
 		"a loss with a body":                frame(keep.KindLost, "x"),
 		"a short progress report":           frame(keep.KindProgress, plain[1:]),
 		"a recovery point without its flag": frame(keep.KindProgress, plain+"\x01\x01\x01\x01\x01\x01\x01"),

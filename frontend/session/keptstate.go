@@ -1,6 +1,7 @@
 package session
 
 import (
+	"cmp"
 	"encoding/json"
 	"strconv"
 
@@ -14,6 +15,26 @@ import (
 // rename-command gave it, and follows a login that may run it. Any client can obtain these requests for its own
 // session, so a renamed command appears only if the client has used it.
 func (f *Front) KeptState(c *Client, at HandOver) []byte {
+	lists := c.Subs.lists()
+	return f.outline(c, at, lists).Script(lists)
+}
+
+// KeptOutline is KeptState without the subscriptions, whose number therefore costs no time. It requires
+// OwnsSubscriptions, so that one name of each kind can stand for all.
+func (f *Front) KeptOutline(c *Client) keep.Outline {
+	samples := c.Subs.lists()
+	for kind, names := range samples {
+		samples[kind] = names[:min(len(names), 1)]
+	}
+	return f.outline(c, HandOver{}, samples)
+}
+
+// OwnsSubscriptions reports whether the client's user may have all of its subscriptions, of which some may stem from an
+// earlier login. That holds until the user changes, since an ACL that takes a channel away closes its subscribers.
+func (c *Client) OwnsSubscriptions() bool { return mayListen(c.User, c) }
+
+// outline leaves a gap for each of the lists, behind a login that may subscribe to it.
+func (f *Front) outline(c *Client, at HandOver, lists keep.Lists) keep.Outline {
 	s := c.settings()
 	state := f.newKeptScript(c)
 	greets := !f.MustAuthenticate(c) && (c.Kept.KnowsHello || f.Commands.NameOf("hello") == "hello")
@@ -29,11 +50,11 @@ func (f *Front) KeptState(c *Client, at HandOver) []byte {
 	if s.tracking != nil {
 		state.add(true, s.tracking.request()...)
 	}
-	for _, kind := range []Kind{Channel, Pattern, Shard} {
-		list := names(c, kind).List()
-		state.add(len(list) > 0, append([]string{words[kind].subscribe}, list...)...)
+	for kind, names := range lists {
+		state.addGap(Kind(kind), names)
 	}
-	w := resp.Writer{Buf: state.join(greets)}
+	outline := state.join(greets)
+	w := resp.Writer{Buf: outline.Requests}
 	if c.Multi != nil {
 		w.Command(state.spell("multi"))
 		for argv := range c.Multi.Queue.All {
@@ -42,7 +63,8 @@ func (f *Front) KeptState(c *Client, at HandOver) []byte {
 	}
 	s.residue.HandOver = at
 	residue, _ := json.Marshal(s.residue) // Marshaling numbers and strings cannot fail.
-	return resp.AppendCommand(w.Buf, keep.Command, string(residue))
+	outline.Requests = resp.AppendCommand(w.Buf, keep.Command, string(residue))
+	return outline
 }
 
 // keptScript builds the requests that restore a session's settings, grouped by the login that may run each.
@@ -60,6 +82,8 @@ type scriptPart struct {
 	// user is the ACL user of the login, or nil if the login's credentials no longer work.
 	user     *acl.User
 	requests resp.Writer
+	// gaps follow the requests.
+	gaps []keep.Gap
 }
 
 func (f *Front) newKeptScript(c *Client) *keptScript {
@@ -86,6 +110,16 @@ func (s *keptScript) add(wanted bool, words ...string) {
 	}
 }
 
+// addGap is add for the subscriptions of one kind, if there are any.
+func (s *keptScript) addGap(kind Kind, names []string) {
+	if len(names) == 0 {
+		return
+	}
+	argv := s.spell(append([]string{words[kind].subscribe}, names...)...)
+	part := cmp.Or(s.permitted(argv), &s.parts[len(s.parts)-1])
+	part.gaps = append(part.gaps, keep.Gap{List: int(kind), Command: string(argv[0])})
+}
+
 // addLabel is add for a setting that only describes the client, such as its name. If none of the session's logins may
 // run the command, it is omitted, since its failure would end the session.
 func (s *keptScript) addLabel(wanted bool, words ...string) {
@@ -96,9 +130,19 @@ func (s *keptScript) addLabel(wanted bool, words ...string) {
 
 // addPermitted adds a request under the latest login that may run it, and reports whether there is such a login.
 func (s *keptScript) addPermitted(words []string) bool {
-	r := acl.Request{Argv: s.spell(words...), DB: s.client.DB, Databases: int(s.front.Config.Databases)}
+	argv := s.spell(words...)
+	part := s.permitted(argv)
+	if part != nil {
+		part.requests.Command(argv)
+	}
+	return part != nil
+}
+
+// permitted returns the part of the latest login that may run a request, or nil.
+func (s *keptScript) permitted(argv [][]byte) *scriptPart {
+	r := acl.Request{Argv: argv, DB: s.client.DB, Databases: int(s.front.Config.Databases)}
 	if r.Command, _ = s.front.Commands.Find(r.Argv); r.Command == nil {
-		return false
+		return nil
 	}
 	for i := len(s.parts) - 1; i >= 0; i-- {
 		part := &s.parts[i]
@@ -106,20 +150,20 @@ func (s *keptScript) addPermitted(words []string) bool {
 			continue
 		}
 		if allowed, _ := part.user.Allows(r, nil); allowed {
-			part.requests.Command(r.Argv)
-			return true
+			return part
 		}
 	}
-	return false
+	return nil
 }
 
 // join encodes the script: each login, followed by the requests to run under it. It omits former logins without
 // requests. If greets is set, HELLO follows the first login.
-func (s *keptScript) join(greets bool) []byte {
+func (s *keptScript) join(greets bool) keep.Outline {
+	var gaps []keep.Gap
 	var w resp.Writer
 	proto := strconv.Itoa(s.client.W.Proto)
 	for i, part := range s.parts {
-		if len(part.requests.Buf) == 0 && i < len(s.parts)-1 {
+		if len(part.requests.Buf) == 0 && len(part.gaps) == 0 && i < len(s.parts)-1 {
 			continue
 		}
 		switch login := part.login; {
@@ -134,13 +178,17 @@ func (s *keptScript) join(greets bool) []byte {
 			greets = false
 		}
 		w.Buf = append(w.Buf, part.requests.Buf...)
+		for _, gap := range part.gaps {
+			gap.At = len(w.Buf)
+			gaps = append(gaps, gap)
+		}
 	}
-	return w.Buf
+	return keep.Outline{Requests: w.Buf, Gaps: gaps}
 }
 
 // spell converts words to argv, replacing the command's declared name with its name after rename-command.
 func (s *keptScript) spell(words ...string) [][]byte {
-	argv := [][]byte{[]byte(s.front.Commands.NameOf(words[0]))}
+	argv := append(make([][]byte, 0, len(words)), []byte(s.front.Commands.NameOf(words[0])))
 	for _, word := range words[1:] {
 		argv = append(argv, []byte(word))
 	}

@@ -8,6 +8,9 @@ type RecoveryState struct {
 	// WaitMs is how long a request may wait for a primary that can serve it (keep.Terms.WaitMs). It is 0 for a session
 	// that does not support crash recovery.
 	WaitMs int64
+	// TakesDeltas is keep.Terms.Deltas.
+	TakesDeltas     bool
+	SubscriptionLog SubscriptionLog
 
 	// Protection is non-nil while the session is live and can survive a crash, because each of its writes gets a receipt:
 	// a replicated record that the request has run.

@@ -133,7 +133,11 @@ func (c *Call) Subscribe(k Kind, name []byte) {
 		if cl.Subs.Count() == 0 {
 			c.Front.PubSub.Clients++
 		}
-		n.add(c.Front.topics(k).add(name, cl))
+		shared := c.Front.topics(k).add(name, cl)
+		if cl.Kept != nil {
+			cl.Kept.SubscriptionLog.added(k, shared)
+		}
+		n.add(shared)
 		cl.Subs.changes++
 	}
 	c.confirm(k, words[k].subscribe, name)
@@ -161,8 +165,13 @@ func (c *Call) UnsubscribeAll(k Kind) {
 }
 
 func (f *Front) unsubscribe(c *Client, k Kind, name string) {
-	if !names(c, k).remove(name) {
+	index := names(c, k).find(name)
+	if index < 0 {
 		return
+	}
+	names(c, k).removeAt(index)
+	if c.Kept != nil {
+		c.Kept.SubscriptionLog.removed(k, name, index)
 	}
 	f.topics(k).remove(name, c)
 	c.Subs.changes++

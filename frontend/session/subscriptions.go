@@ -73,15 +73,20 @@ func (s *Set[K]) add(k K) {
 
 // remove takes a value out and reports whether it was there.
 func (s *Set[K]) remove(k K) bool {
-	i, last := s.find(k), len(s.list)-1
-	switch {
-	case i < 0:
-		return false
-	case last == 0:
-		*s = Set[K]{}
-		return true
+	i := s.find(k)
+	if i >= 0 {
+		s.removeAt(i)
 	}
-	moved := s.list[last]
+	return i >= 0
+}
+
+func (s *Set[K]) removeAt(i int) {
+	last := len(s.list) - 1
+	if last == 0 {
+		*s = Set[K]{}
+		return
+	}
+	k, moved := s.list[i], s.list[last]
 	s.list[i] = moved
 	if s.at != nil {
 		s.at[moved] = i
@@ -89,5 +94,4 @@ func (s *Set[K]) remove(k K) bool {
 	}
 	clear(s.list[last:])
 	s.list = s.list[:last]
-	return true
 }

@@ -42,6 +42,8 @@ type stream struct {
 
 	unsent, unread bytes.Buffer
 	isClosed       bool
+	// received counts the bytes of the link.
+	received int
 }
 
 func (n *node) openStream() *stream {
@@ -51,6 +53,7 @@ func (n *node) openStream() *stream {
 	}
 	s.account = mux.NewStream(1, s)
 	s.outbox.Open(&s.account, netip.MustParseAddrPort("127.0.0.1:7"))
+	s.outbox.Replenish(&s.account, 0, keep.CarriedMax)
 	return s
 }
 
@@ -71,6 +74,7 @@ func (s *stream) Read(b []byte) (int, error) {
 	for s.unread.Len() == 0 && !s.isClosed {
 		n, err := s.conn.Read(b)
 		must(s.t, err)
+		s.received += n
 		for piece := b[:n]; len(piece) > 0; {
 			var f *mux.Frame
 			f, piece, err = s.frames.Next(piece)
@@ -92,6 +96,8 @@ type kept struct {
 	frames keep.Decoder
 	// sent has the session's requests to its current server, and replies the output that the test has not looked at.
 	sent, replies []byte
+	// isOld makes it a front port of release 0.7.0.
+	isOld bool
 }
 
 const waitMs = 3000
@@ -99,6 +105,7 @@ const waitMs = 3000
 // greet begins a handshake with n, and returns the answer. The session's former link stays open.
 func (k *kept) greet(n *node, word string, terms keep.Terms) string {
 	k.stream, terms.WaitMs = n.openStream(), waitMs
+	terms.Deltas = !k.isOld
 	k.in = bufio.NewReader(k.stream)
 	return k.request(terms.Greeting(word))
 }
@@ -119,7 +126,7 @@ func (n *node) connect() *kept {
 
 // moveTo resumes the session on n, and sends the requests that have not run. It returns the handshake's last answer.
 func (k *kept) moveTo(n *node) (answer string) {
-	point, state := k.frames.Progress, k.frames.State
+	point, state := k.frames.Progress, k.frames.State.Script()
 	again := slices.Concat(k.frames.Waiting, k.sent[point.Taken:])
 	var terms keep.Terms
 	if point.Flags.Has(keep.CrashProtected) {
@@ -134,6 +141,10 @@ func (k *kept) moveTo(n *node) (answer string) {
 		state = make([]byte, outcome.StateBytes)
 		_, err := io.ReadFull(k.in, state)
 		must(k.t, err)
+		var fits bool
+		if state, fits = k.frames.State.ScriptAfter(state); !fits {
+			k.t.Fatal("the receipt's state does not continue that of the recovery point")
+		}
 	}
 	if recovers {
 		state = resp.AppendCommand(state, keep.Command)
@@ -146,6 +157,15 @@ func (k *kept) moveTo(n *node) (answer string) {
 	k.awaitFlags(keep.CrashProtected | keep.Idle)
 	k.stream.write(k.sent)
 	return answer
+}
+
+// confirm confirms the last recovery point, along with the next request.
+func (k *kept) confirm() { k.stream.outbox.Confirm(&k.stream.account, k.frames.RecoveryPoints) }
+
+// awaitAnswers waits for a progress report that covers all requests.
+func (k *kept) awaitAnswers() {
+	k.t.Helper()
+	k.receive(func() bool { return k.frames.Progress.Taken == uint64(len(k.sent)) })
 }
 
 // deliverable returns the replies that a front port would pass on.

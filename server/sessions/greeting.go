@@ -69,6 +69,7 @@ func share(conn *netloop.Conn, cl *session.Client, word []byte) bool {
 func (k *Keeper) begin(conn *netloop.Conn, cl *session.Client, word string, terms keep.Terms) {
 	cl.Kept = &session.Kept{Process: k.process, Secret: newSecret(), Origin: conn.Origin()}
 	cl.Kept.WaitMs, cl.Kept.Doubtful = terms.WaitMs, terms.Sent
+	cl.Kept.TakesDeltas = terms.Deltas
 	k.engine.Front.LogInDefault(cl) // The client must not inherit a login made by the front port's TLS certificate.
 	if unannounced := k.engine.States.Any(k.failingOver) && !k.used; unannounced || k.isReplica() {
 		refuse(conn, cl, keep.ErrNotPrimary)

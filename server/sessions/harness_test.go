@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
+	"strconv"
 	"sync"
 	"testing"
 	"time"
@@ -42,6 +43,8 @@ type node struct {
 	lags bool
 	// stream has all that the node has sent to its replicas.
 	stream []func(replica *node)
+	// outOfBandBytes is the size of the messages beside that stream.
+	outOfBandBytes int
 }
 
 var serving = barrier.Access{HasSet: true, Serves: true}
@@ -83,6 +86,7 @@ func (n *node) serve() *node {
 
 func (n *node) sendOutOfBand(parts ...[]byte) {
 	message := slices.Concat(parts...)
+	n.outOfBandBytes += len(message)
 	n.stream = append(n.stream, func(r *node) { r.keeper.Protector.TakeOutOfBand(message) })
 }
 
@@ -92,7 +96,8 @@ func (n *node) Append(db int, wire []byte) {
 	wire = bytes.Clone(wire)
 	n.stream = append(n.stream, func(r *node) {
 		primary := r.Client("primary")
-		primary.Replays, primary.DB = true, max(db, 0)
+		primary.Replays = true
+		r.Exec(primary, enginetest.Words(resp.AppendCommand(nil, "SELECT", strconv.Itoa(max(db, 0)))))
 		r.Exec(primary, enginetest.Words(wire))
 		r.Append(db, wire)
 	})

@@ -189,6 +189,7 @@ func (v *protection) drop() {
 	kept.Spent = append(kept.Spent, v.sessionLog.TakeSpent()...)
 	kept.Protection, kept.RecoveryPoints = nil, kept.RecoveryPoints+v.sessionLog.RecoveryPoints()
 	kept.Exposed = false
+	kept.SubscriptionLog.Stop()
 	delete(c.protections, v.key)
 	if !v.client.CloseASAP {
 		c.unprotected = true

@@ -45,8 +45,28 @@ func (c *Protector) find(r *recovery) (isFinal bool) {
 	}
 	if sealed := r.found.State; sealed != nil {
 		r.user, r.found.State, r.isProven = unseal(r.question.Token, sealed)
+		r.joinDeltas()
 	}
 	return true
+}
+
+// joinDeltas adds the changes of the earlier receipts to the state that was found, if that is a keep.Delta. The front
+// port checks that they reach back to its recovery point.
+func (r *recovery) joinDeltas() {
+	last, isDelta := keep.ParseDelta(r.found.State)
+	if !isDelta {
+		return
+	}
+	var all keep.ChangeLog
+	for _, sealed := range r.found.Earlier {
+		_, state, _ := unseal(r.question.Token, sealed)
+		if earlier, isDelta := keep.ParseDelta(state); isDelta {
+			all.Extend(earlier.Log)
+		}
+	}
+	all.Extend(last.Log)
+	r.found.State = keep.Delta{Outline: last.Outline, Log: all}.Encode(0)
+	r.isProven = len(r.found.State) <= keep.CarriedMax
 }
 
 // outcome returns the encoded answer to the front port's request to recover the session.

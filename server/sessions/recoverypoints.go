@@ -1,6 +1,8 @@
 package sessions
 
 import (
+	"cmp"
+
 	"valkey/frontend/keep"
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
@@ -19,6 +21,10 @@ type recoveryPoints struct {
 	lastMs clock.Instant
 	// shown is the session state that the front port has, or nil if that is unknown.
 	shown *receipts.State
+	// shownChanges is the position in the session's keep.ChangeLog up to which the front port has been sent it.
+	shownChanges uint64
+	// shownObstacle is the last obstacle that the front port has been sent since the last recovery point.
+	shownObstacle obstacle
 
 	// owesBoundary forces a new boundary even if the session's position has not changed.
 	owesBoundary bool
@@ -47,11 +53,11 @@ func (v *protection) AppendRecoveryPoint(b []byte, taken uint64) (frames []byte,
 		v.conn.Discard(spent)
 		clear(spent)
 	}
-	if !v.addBoundary(taken) {
+	if why := v.addBoundary(taken); why != noObstacle {
 		v.sessionLog.DropBoundaries()
 		v.last, v.shown = position{}, nil
 		v.hasRecoveryPoint = false
-		return b, false
+		return v.appendObstacle(b, why), false
 	}
 	boundary, point, ok := v.sessionLog.RecoveryPoint(v.all.committed, int64(v.all.Engine.Now()))
 	if !ok {
@@ -62,32 +68,54 @@ func (v *protection) AppendRecoveryPoint(b []byte, taken uint64) (frames []byte,
 		b = keep.AppendFrame(b, keep.KindRecoveryToken, v.token[:])
 	}
 	if boundary.State != v.shown {
-		v.shown = boundary.State
-		b = keep.AppendFrame(b, keep.KindState, boundary.State.Script)
+		b = v.appendState(b, boundary.State)
 	}
 	if boundary.Waiting != nil {
 		b = keep.AppendFrame(b, keep.KindWaiting, boundary.Waiting)
 	}
-	v.hasRecoveryPoint = true
+	v.hasRecoveryPoint, v.shownObstacle = true, noObstacle
 	return point.Append(b), true
 }
 
+func (v *protection) appendState(b []byte, state *receipts.State) []byte {
+	v.shown = state
+	body := state.Script
+	if delta := state.Delta; delta != nil {
+		body = delta.Encode(v.shownChanges)
+		v.shownChanges = delta.Log.End()
+	}
+	return keep.AppendFrame(b, keep.KindState, body)
+}
+
+func (v *protection) appendObstacle(b []byte, why obstacle) []byte {
+	if why == v.shownObstacle || !v.client.Kept.TakesDeltas {
+		return b
+	}
+	v.shownObstacle = why
+	return keep.AppendFrame(b, keep.KindObstacle, []byte(why))
+}
+
 // addBoundary records the session's current position as a future recovery point. taken is how many bytes of its input
-// have been consumed. It reports false if the session could not continue from there on another server.
-func (v *protection) addBoundary(taken uint64) bool {
+// have been consumed. It returns what, if anything, keeps the session from continuing there on another server.
+func (v *protection) addBoundary(taken uint64) obstacle {
 	e, cl := v.all.Engine, v.client
 	block, listens := cl.Block, cl.Subs.Count() > 0
 	switch {
 	case cl.CloseAfter, block != nil && block.Kind == session.BlockYield:
 		// Keep the last recovery point. The front port passes the later output on to the client once the connection closes or
 		// the script ends.
-		return v.hasRecoveryPoint
-	case !repeatable(block), !cl.Movable():
-		return false
+		if v.hasRecoveryPoint {
+			return noObstacle
+		}
+		return cmp.Or(v.shownObstacle, obstacleEarly)
+	case !repeatable(block):
+		return obstacleBlocked
+	case !cl.Movable():
+		return cmp.Or(lastingObstacle(cl), obstacleClosing)
 	case listens && e.Busy(): // A running script's published messages have no offset in the stream yet.
 		v.owesBoundary = true
 		v.await(e.History.Offset() + 1)
-		return true
+		return noObstacle
 	case listens || cl.Kept.Exposed:
 		cl.Kept.Exposed = false
 		v.await(e.History.Offset())
@@ -100,17 +128,18 @@ func (v *protection) addBoundary(taken uint64) bool {
 	} else if block != nil {
 		boundary.Taken = cl.Kept.RequestStart
 	}
-	if boundary.State = v.describe(boundary.Taken); boundary.State == nil {
-		return false
+	var why obstacle
+	if boundary.State, why = v.describe(boundary.Taken); why != noObstacle {
+		return why
 	}
 	now := position{boundary.Taken, v.sessionLog.Output(&cl.W), boundary.Flags, boundary.State}
 	if now == v.last && !v.owesBoundary {
-		return true
+		return noObstacle
 	}
 	// Send the blocked command as it is now, since it may have rewritten its arguments, as XREAD does with $.
 	if boundary.Flags.Has(keep.Waits) {
 		if cl.ArgvBytes > keep.CarriedMax/2 {
-			return false
+			return obstacleRequest
 		}
 		boundary.Waiting = resp.AppendCommand(nil, block.Argv...)
 	}
@@ -118,7 +147,7 @@ func (v *protection) addBoundary(taken uint64) bool {
 	v.sessionLog.AddBoundary(boundary, &cl.W)
 	v.last, v.owesBoundary = now, false
 	v.lastOffset, v.lastMs = boundary.Offset, e.Now()
-	return true
+	return noObstacle
 }
 
 // needsNewRecoveryPoint reports whether the session's last recovery point is so old that a new primary might soon be

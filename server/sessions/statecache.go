@@ -1,6 +1,7 @@
 package sessions
 
 import (
+	"valkey/frontend/acl"
 	"valkey/frontend/keep"
 	"valkey/frontend/session"
 	"valkey/server/sessions/receipts"
@@ -14,42 +15,94 @@ type stateCache struct {
 	description session.Description
 	// takenThen is how many bytes of the session's input had been consumed when state was made.
 	takenThen uint64
+	// sealedChanges is the position in the session's keep.ChangeLog that its receipts have reached.
+	sealedChanges uint64
+	// checkedUser is the user for which ownsSubscriptions has the result of Client.OwnsSubscriptions, or nil.
+	checkedUser       *acl.User
+	ownsSubscriptions bool
 
 	mayGetEvents bool
-	// mayDescribeMany rate-limits the serialization of a session that has more than manySubscriptions. It is cleared by
-	// such a serialization, and set again by the periodic call of Tend.
+	// mayDescribeMany limits a session that has more than manySubscriptions, but cannot use a keep.Delta, to one
+	// description for each call of Tend. One change after another would otherwise cost quadratic time.
 	mayDescribeMany bool
 }
 
-// manySubscriptions is the number of subscriptions above which a session's state is described at most once a second. A
-// client that subscribes to one channel after another would otherwise cost quadratic time.
-const manySubscriptions = 64
+const (
+	// manySubscriptions is the number of subscriptions above which a session's state is a keep.Delta.
+	manySubscriptions = 64
+	// repeatedChangesBytesMax is the size up to which a receipt has all unconfirmed changes of the subscriptions, and not
+	// only the new ones. A successor of release 0.7.0 or older knows only the last receipt's state.
+	repeatedChangesBytesMax = 1 << 10
+)
 
-// describe returns the session's state as of the point where taken bytes of its input have been consumed. It returns
-// nil if the session could not continue on another server.
-func (v *protection) describe(taken uint64) *receipts.State {
-	e, cl := v.all.Engine, v.client
-	if cl.Kept.Pinned || cl.IsMonitor || cl.Replica != nil {
-		return nil
+// describe returns the session's state as of the point where taken bytes of its input have been consumed, or else why
+// the session could not continue on another server.
+func (v *protection) describe(taken uint64) (*receipts.State, obstacle) {
+	cl := v.client
+	if why := lastingObstacle(cl); why != noObstacle {
+		return nil, why
 	}
 	if v.state == nil || !v.description.Fits(cl) {
-		if cl.QueuedBytes > keep.CarriedMax/2 {
-			return nil
+		state, why := v.newState()
+		if why != noObstacle {
+			return nil, why
 		}
-		if cl.Subs.Count() > manySubscriptions {
-			if !v.mayDescribeMany {
-				return nil
-			}
-			v.mayDescribeMany = false
-		}
-		v.state = &receipts.State{Script: e.Front.KeptState(cl, session.HandOver{})}
+		v.state = state
 		v.description, v.takenThen = cl.Describe(), taken
 		v.mayGetEvents = cl.Subs.MayGetEvents()
 	}
-	if cl.Subs.Count() > 0 && v.mayMissMessages() || len(v.state.Script) > keep.CarriedMax {
-		return nil
+	if cl.Subs.Count() > 0 && v.mayMissMessages() {
+		return nil, obstacleMessages
 	}
-	return v.state
+	if len(v.state.Script) > keep.CarriedMax {
+		return nil, obstacleSize
+	}
+	return v.state, noObstacle
+}
+
+func (v *protection) newState() (*receipts.State, obstacle) {
+	cl := v.client
+	switch {
+	case cl.QueuedBytes > keep.CarriedMax/2:
+		return nil, obstacleRequest
+	case cl.Subs.Count() <= manySubscriptions:
+	case v.mayUseDelta():
+		return v.newDelta()
+	case !v.mayDescribeMany:
+		return nil, obstacleLogin // A front port that takes no deltas is told no obstacle either.
+	default:
+		v.mayDescribeMany = false
+	}
+	cl.Kept.SubscriptionLog.Stop()
+	v.checkedUser = nil
+	return &receipts.State{Script: v.all.Engine.Front.KeptState(cl, session.HandOver{})}, noObstacle
+}
+
+func (v *protection) mayUseDelta() bool {
+	cl := v.client
+	if !cl.Kept.TakesDeltas {
+		return false
+	}
+	if v.checkedUser != cl.User {
+		v.checkedUser, v.ownsSubscriptions = cl.User, cl.OwnsSubscriptions()
+	}
+	return v.ownsSubscriptions
+}
+
+// newDelta returns a state that has the changes of the subscriptions that the front port has not confirmed.
+func (v *protection) newDelta() (*receipts.State, obstacle) {
+	cl, log := v.client, &v.client.Kept.SubscriptionLog
+	delta := &keep.Delta{Outline: v.all.Engine.Front.KeptOutline(cl)}
+	room := delta.Room()
+	if log.ScriptBytes > room {
+		return nil, obstacleSize
+	}
+	log.DropBefore(v.sessionLog.ConfirmedChanges())
+	if !log.IsOn() || len(log.Changes) > room {
+		log.Start(&cl.Subs)
+	}
+	delta.Log = log.ChangeLog
+	return &receipts.State{Delta: delta}, noObstacle
 }
 
 // mayMissMessages reports whether a subscriber can get messages that are not replicated, and so would be lost in a
@@ -76,12 +129,26 @@ func (v *protection) sealedState() *receipts.State {
 	if v.client.CloseASAP {
 		return noState
 	}
-	state := v.describe(v.client.Kept.RequestEnd)
-	if state == nil {
+	state, why := v.describe(v.client.Kept.RequestEnd)
+	if why != noObstacle {
 		return noState
 	}
 	if state.Sealed == nil {
-		state.Sealed = seal(v.token, v.client.User.Name(), state.Script)
+		state.Sealed = seal(v.token, v.client.User.Name(), v.encodeForReceipt(state))
 	}
 	return state
+}
+
+// encodeForReceipt leaves out the changes of the subscriptions that the front port or earlier receipts have.
+func (v *protection) encodeForReceipt(state *receipts.State) []byte {
+	if state.Delta == nil {
+		return state.Script
+	}
+	v.confirm()
+	from, end := v.sessionLog.ConfirmedChanges(), state.Delta.Log.End()
+	if end-from > repeatedChangesBytesMax {
+		from = max(from, v.sealedChanges)
+	}
+	v.sealedChanges = end
+	return state.Delta.Encode(from)
 }

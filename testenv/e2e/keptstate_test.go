@@ -95,7 +95,7 @@ func (k *keptSession) handedOver() []byte {
 	k.t.Helper()
 	k.decodeUntil(func() bool { return k.frames.Progress.Flags.Has(keep.Moved) })
 	k.conn.Close()
-	return k.frames.State
+	return k.frames.State.Script()
 }
 
 // startPair starts a primary and its replica, both with these arguments.

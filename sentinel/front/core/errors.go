@@ -13,14 +13,17 @@ import (
 // ErrNoSessions means that the primary does not support kept sessions.
 const ErrNoSessions = resp.Error("ERR The primary keeps no sessions any more; connect again")
 
+// errChangesMissing is a resp.Error because it is final. A server up to 0.7.0 has only the last keep.Delta.
+const errChangesMissing = resp.Error("NOSESSION The new primary lacks some changes of the session's subscriptions")
+
 // Reasons why a session's attempt to reach a server fails, or why the session cannot move to the next primary.
 var (
 	ErrNoLinks         = errors.New("the server knows no links")
 	errRetired         = errors.New("the server takes no new session on this link")
 	errSilent          = errors.New("the server does not answer")
 	errTooLarge        = errors.New("its server is lost, and its requests or replies are more than it can carry")
-	errNoRecoveryPoint = errors.New("its server is lost, and it has state that cannot move, such as MONITOR or keyspace " +
-		"events, or strict mode has ended")
+	errNoRecoveryPoint = errors.New("its server is lost, and had either left strict mode or is of an older release, " +
+		"which does not say why a session has no recovery point")
 	ErrSuspect = errors.New("a request has been outstanding in two crashes, and may be their cause")
 	errStuck   = errors.New("the client reads no reply, and sends more than a session can carry to the next primary")
 )
@@ -36,6 +39,9 @@ var (
 func ErrNoPrimary(name string, waited time.Duration, why string) resp.Error {
 	return resp.Error(fmt.Sprintf("MASTERDOWN The front port has reached no primary of %q in %v: %s", name, waited, why))
 }
+
+// errObstacle wraps the reason that a lost server had given for a session's lack of a recovery point.
+func errObstacle(text []byte) error { return fmt.Errorf("its server is lost, and %s", text) }
 
 // errOfServer wraps a server's error reply, so that it reaches the client unchanged.
 func errOfServer(text string) resp.Error { return resp.Error(text) }

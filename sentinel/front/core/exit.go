@@ -32,10 +32,12 @@ func (e *exit) isOver() bool {
 }
 
 // lose ends a session that cannot move to the next primary. The reason is logged only if the session has a recovery
-// recovery token, because only then was it expected to survive a crash.
+// token or an obstacle, because only then was it expected to survive a crash.
 func (e *exit) lose() {
 	s := e.session
 	switch {
+	case len(s.frames.Obstacle) > 0:
+		e.abandon(errObstacle(s.frames.Obstacle))
 	case s.frames.Token == keep.RecoveryToken{}:
 		s.pool.shell.Count(Closed, 1)
 		e.finish()

@@ -10,8 +10,9 @@ import (
 
 // handshake is the state of a session's KEEPSESSION handshake with a server. Package keep defines the protocol.
 type handshake struct {
-	// state rebuilds the session, and is nil for a new one. replay follows it in a recovery.
-	state, replay []byte
+	// state is what the session's last server has described. replay follows it in a recovery.
+	state  *keep.State
+	replay []byte
 
 	awaits   awaited
 	hasTerms bool
@@ -48,7 +49,7 @@ const (
 // greet queues the first request. terms is nil for a server that knows none.
 func (h *handshake) greet(terms *keep.Terms) {
 	word := keep.Resume
-	if h.state == nil {
+	if !h.state.IsKnown() {
 		h.awaits, word = awaitsAcceptance, keep.New
 	}
 	if terms == nil {
@@ -73,7 +74,7 @@ func (h *handshake) take(b []byte) (replies, rest []byte, err error) {
 	for len(b) > 0 && h.awaits != awaitsNothing && err == nil {
 		switch h.awaits {
 		case awaitsState:
-			b = h.takeState(b)
+			b, err = h.takeState(b)
 		case awaitsProgress:
 			replies, err = h.frames.Decode(b)
 			if h.frames.HasProgress {
@@ -101,7 +102,7 @@ func (h *handshake) takeLine(b []byte) (rest []byte, err error) {
 	case answer != keep.OK:
 		return nil, RefusalOf(answer)
 	case h.awaits == awaitsInvitation:
-		h.awaits, h.unsent = awaitsAcceptance, h.state
+		h.awaits, h.unsent = awaitsAcceptance, h.state.Script()
 	case h.hasTerms:
 		h.awaits = awaitsProgress
 	default:
@@ -121,7 +122,7 @@ func (h *handshake) takeOutcome(answer string) error {
 	case outcome.StateBytes > 0:
 		h.awaits = awaitsState
 	default:
-		h.awaits, h.unsent = awaitsAcceptance, slices.Concat(h.state, h.replay, endOfRecovery)
+		h.awaits, h.unsent = awaitsAcceptance, slices.Concat(h.state.Script(), h.replay, endOfRecovery)
 	}
 	h.outcome = outcome
 	return nil
@@ -130,12 +131,17 @@ func (h *handshake) takeOutcome(answer string) error {
 // takeState collects from b the session's state, which the new server found in the session's last receipt (replicated
 // progress record). The state is a script of commands such as SELECT. Once complete, it is queued to be sent back for
 // the server to run.
-func (h *handshake) takeState(b []byte) (rest []byte) {
+func (h *handshake) takeState(b []byte) (rest []byte, err error) {
 	n := min(len(b), int(h.outcome.StateBytes)-len(h.answer))
 	h.answer = append(h.answer, b[:n]...)
-	if len(h.answer) == int(h.outcome.StateBytes) {
-		h.awaits, h.unsent = awaitsAcceptance, append(h.answer, endOfRecovery...)
-		h.answer = nil
+	if len(h.answer) < int(h.outcome.StateBytes) {
+		return nil, nil
 	}
-	return b[n:]
+	script, ok := h.state.ScriptAfter(h.answer)
+	if !ok {
+		return nil, errChangesMissing
+	}
+	h.awaits, h.unsent = awaitsAcceptance, append(script, endOfRecovery...)
+	h.answer = nil
+	return b[n:], nil
 }

@@ -103,7 +103,7 @@ func (q *search) try() {
 	if s.isCounted {
 		p.mover.resuming++
 	}
-	q.handshake = handshake{state: s.frames.State}
+	q.handshake = handshake{state: &s.frames.State}
 	if q.recovery != nil {
 		q.replay = q.recovery.replay
 	}
@@ -119,7 +119,7 @@ func (q *search) try() {
 // terms ask a server to protect the session, and to recover it if its last server was lost.
 func (q *search) terms() *keep.Terms {
 	s := q.session
-	terms := &keep.Terms{WaitMs: s.pool.Timeouts.ProtectedWait.Milliseconds(), Sent: s.requests.doubtful}
+	terms := &keep.Terms{WaitMs: s.pool.Timeouts.ProtectedWait.Milliseconds(), Sent: s.requests.doubtful, Deltas: true}
 	if q.recovery != nil {
 		question := q.recovery.question
 		if question.WaitMs > 0 {

@@ -176,6 +176,9 @@ func mustAddUp(t testing.TB, table *Table) {
 	sum := 0
 	for _, r := range table.records {
 		sum += receiptBytes + len(r.replies) + len(r.state)
+		for _, each := range r.earlier {
+			sum += len(each.state)
+		}
 	}
 	if sum != table.Bytes() {
 		t.Fatalf("the table counts %d bytes, and has %d", table.Bytes(), sum)

@@ -9,6 +9,8 @@ const (
 	// full. A session with more is closed if its primary dies before the front port has received those replies.
 	repliesMax     = keep.CarriedMax
 	repliesMaxFull = 4 << 10
+	// earlierBytesMax is how many bytes of one session's superseded states a Table stores.
+	earlierBytesMax = keep.CarriedMax
 	// receiptBytes is the estimated memory that a Table needs for one session, not counting its replies and its state.
 	receiptBytes = 256
 

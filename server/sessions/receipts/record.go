@@ -1,6 +1,9 @@
 package receipts
 
-import "slices"
+import (
+	"bytes"
+	"slices"
+)
 
 // receipt records how far a session has got once one command's effects are in the data.
 type receipt struct {
@@ -20,6 +23,10 @@ type receipt struct {
 type record struct {
 	// receipts records how far the session had run after each write: the last committed one, and all later ones.
 	receipts []receipt
+	// earlier has the last receipt of each state before those, for as long as its reply is kept. A state may be a
+	// keep.Delta that builds on them. earlierBytes is the size of their states.
+	earlier      []receipt
+	earlierBytes int
 	// replies is the session's output from position from up to the last receipt's output.
 	replies []byte
 	from    uint64
@@ -31,7 +38,7 @@ type record struct {
 	touchedMs int64
 }
 
-func (r *record) bytes() int { return receiptBytes + len(r.replies) + len(r.state) }
+func (r *record) bytes() int { return receiptBytes + len(r.replies) + len(r.state) + r.earlierBytes }
 
 // addReplies appends replies, which end at position output of the session's reply stream. It drops the bytes before
 // position confirmed, since the front port (the proxy) has received those.
@@ -55,13 +62,37 @@ func (r *record) addReplies(output uint64, replies []byte, confirmed uint64, isL
 func (r *record) add(next receipt, committed int64) {
 	superseded := 0
 	for superseded+1 < len(r.receipts) && r.receipts[superseded+1].end <= committed {
+		if old := r.receipts[superseded]; old.output > r.from && !bytes.Equal(old.state, r.receipts[superseded+1].state) {
+			r.earlier = append(r.earlier, old)
+			r.earlierBytes += len(old.state)
+		}
 		superseded++
 	}
+	r.trimEarlier()
 	if superseded > 0 {
 		r.receipts = slices.Delete(r.receipts, 0, superseded)
 	}
 	next.state = r.state
 	r.receipts = append(r.receipts, next)
+}
+
+func (r *record) trimEarlier() {
+	for len(r.earlier) > 0 && (r.earlier[0].output <= r.from || r.earlierBytes > earlierBytesMax) {
+		r.earlierBytes -= len(r.earlier[0].state)
+		r.earlier[0] = receipt{}
+		r.earlier = r.earlier[1:]
+	}
+}
+
+// statesBetween returns the states of the receipts after the given number, oldest first, without the last state.
+func (r *record) statesBetween(number uint64) (states [][]byte) {
+	all := slices.Concat(r.earlier, r.receipts)
+	for i, each := range all[:len(all)-1] {
+		if each.number > number && !bytes.Equal(each.state, all[i+1].state) {
+			states = append(states, each.state)
+		}
+	}
+	return states
 }
 
 // keepReplies replaces r.replies by rest, which begins at position from of the session's output. If rest is short, it
@@ -103,7 +134,7 @@ func (r *record) between(from, to uint64) (replies []byte, ok bool) {
 func (r *record) copyInto(m *Message, parts [][]byte) [][]byte {
 	at := r.from
 	var state []byte
-	for _, each := range r.receipts {
+	for _, each := range slices.Concat(r.earlier, r.receipts) {
 		if !slices.Equal(each.state, state) {
 			state = each.state
 			m.state(state)

@@ -40,14 +40,16 @@ type SessionLog struct {
 type State struct {
 	// Script holds the commands that rebuild the state. The front port gets it as keep.KindState.
 	Script []byte
+	// Delta, unless it is nil, stands for Script.
+	Delta *keep.Delta
 	// Sealed is Script encrypted, the form in which it is sent to replicas. It is empty if the session cannot continue on
 	// another server.
 	Sealed []byte
 }
 
 // counts holds how many receipts (records of requests that have run) and bytes of output a session had produced at one
-// moment.
-type counts struct{ receipts, output uint64 }
+// moment. changes is the end of its keep.ChangeLog, or 0 if its state was no keep.Delta.
+type counts struct{ receipts, output, changes uint64 }
 
 // Boundary is a moment between two requests of a session. Once it is committed it becomes a recovery point.
 type Boundary struct {
@@ -129,7 +131,10 @@ func (t *SessionLog) Output(unsent *resp.Writer) uint64 { return t.sent.to + uin
 
 // AddBoundary records the session's current position, which becomes a recovery point once it is committed.
 func (t *SessionLog) AddBoundary(c Boundary, unsent *resp.Writer) {
-	c.counts, c.mark = counts{t.receipts, t.Output(unsent)}, t.mark
+	c.counts, c.mark = counts{receipts: t.receipts, output: t.Output(unsent)}, t.mark
+	if c.State != nil && c.State.Delta != nil {
+		c.changes = c.State.Delta.Log.End()
+	}
 	if len(t.boundaries) == boundariesMax {
 		t.boundaries = t.boundaries[:boundariesMax-1]
 	}
@@ -191,6 +196,9 @@ func (t *SessionLog) Confirm(recoveryPoints uint32) {
 	t.unconfirmed = slices.Delete(t.unconfirmed, 0, n)
 	t.skipTo(t.confirmed.output)
 }
+
+// ConfirmedChanges returns a position in the session's keep.ChangeLog that the front port is known to have reached.
+func (t *SessionLog) ConfirmedChanges() uint64 { return t.confirmed.changes }
 
 // RecoveryPoints returns how many recovery points the session has had. The number wraps around.
 func (t *SessionLog) RecoveryPoints() uint32 { return t.recoveryPoints }

@@ -91,6 +91,8 @@ type Finding struct {
 	// Replies are the replies to those requests. They never change.
 	Replies []byte
 	State   []byte
+	// Earlier has the states of the writes between the recovery point and State, oldest first. Some may be missing.
+	Earlier [][]byte
 	// Offset is the replication offset up to which the session has seen the data. The Finding is final once that offset is
 	// committed.
 	Offset int64
@@ -113,6 +115,7 @@ func (t *Table) Find(key Key, q *keep.Recovery, offset int64) (found Finding, pr
 	}
 	replies, isWhole := r.between(q.Output, last.output)
 	found = Finding{Ran: q.Waiting + last.taken - q.Taken, Replies: replies, State: last.state, Offset: last.end}
+	found.Earlier = r.statesBetween(q.Receipts)
 	return found, isWhole && len(last.state) > 0 && last.taken >= q.Taken
 }
 
