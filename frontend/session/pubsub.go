@@ -137,6 +137,9 @@ func (c *Call) Subscribe(k Kind, name []byte) {
 		if cl.Kept != nil {
 			cl.Kept.SubscriptionLog.added(k, shared)
 		}
+		if mayMatchEvents(k, shared) {
+			cl.Subs.toEvents++
+		}
 		n.add(shared)
 		cl.Subs.changes++
 	}
@@ -172,6 +175,9 @@ func (f *Front) unsubscribe(c *Client, k Kind, name string) {
 	names(c, k).removeAt(index)
 	if c.Kept != nil {
 		c.Kept.SubscriptionLog.removed(k, name, index)
+	}
+	if mayMatchEvents(k, name) {
+		c.Subs.toEvents--
 	}
 	f.topics(k).remove(name, c)
 	c.Subs.changes++

@@ -9,6 +9,8 @@ import (
 type Subscriptions struct {
 	Channels, Patterns, Shards Set[string]
 
+	// toEvents is the number of subscriptions that a keyspace event could match.
+	toEvents int32
 	// changes counts the subscriptions that have begun or ended, and wraps around.
 	changes uint32
 }
@@ -17,14 +19,12 @@ type Subscriptions struct {
 func (s *Subscriptions) Count() int { return s.Channels.Len() + s.Patterns.Len() + s.Shards.Len() }
 
 // MayGetEvents reports whether a keyspace event could match one of the subscriptions.
-func (s *Subscriptions) MayGetEvents() bool {
+func (s *Subscriptions) MayGetEvents() bool { return s.toEvents > 0 }
+
+func mayMatchEvents(k Kind, name string) bool {
 	const prefix = "__key"
-	isEvent := func(channel string) bool { return strings.HasPrefix(channel, prefix) }
-	mayMatch := func(pattern string) bool {
-		fixed := pattern[:literal([]byte(pattern))]
-		return isEvent(fixed) || strings.HasPrefix(prefix, fixed)
-	}
-	return slices.ContainsFunc(s.Channels.List(), isEvent) || slices.ContainsFunc(s.Patterns.List(), mayMatch)
+	isWide := k == Pattern && strings.HasPrefix(prefix, name[:literal([]byte(name))])
+	return isWide || k != Shard && strings.HasPrefix(name, prefix)
 }
 
 // Set is a set that keeps insertion order, except that a removal moves the last value into the gap. Most sets have a
