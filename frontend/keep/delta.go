@@ -8,6 +8,7 @@ import (
 // Delta is a form of a session's state whose size does not depend on the number of its subscriptions: it has only their
 // recent changes. It can stand for the requests in a KindState frame or behind an Outcome, if Terms.Deltas is set.
 type Delta struct {
+	// Outline is zero in a KindState frame if it is that of the previous one.
 	Outline Outline
 	Log     ChangeLog
 }

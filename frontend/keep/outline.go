@@ -1,6 +1,7 @@
 package keep
 
 import (
+	"bytes"
 	"slices"
 
 	"valkey/frontend/resp"
@@ -17,6 +18,11 @@ type Outline struct {
 type Gap struct {
 	At, List int
 	Command  string
+}
+
+// Equal reports whether the two outlines are the same.
+func (o Outline) Equal(other Outline) bool {
+	return bytes.Equal(o.Requests, other.Requests) && slices.Equal(o.Gaps, other.Gaps)
 }
 
 // Script returns all the requests that rebuild a session that has these subscriptions.

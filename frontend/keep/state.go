@@ -57,7 +57,9 @@ func (s *State) follow(description []byte) bool {
 	if !ok || !own.lists.apply(d.Log, own.position) {
 		return false
 	}
-	s.requests, own.gaps = d.Outline.Requests, d.Outline.Gaps
+	if len(d.Outline.Requests) > 0 {
+		s.requests, own.gaps = d.Outline.Requests, d.Outline.Gaps
+	}
 	own.position = d.Log.End()
 	return true
 }

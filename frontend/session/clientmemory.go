@@ -316,6 +316,10 @@ func (f *Front) CheckOutput(c *Client) {
 	}
 	out := f.outputOf(c)
 	used := out.beyond + out.shared
+	if k := c.Kept; k != nil {
+		k.ExemptBytes = min(k.ExemptBytes, used)
+		used -= k.ExemptBytes
+	}
 	if c.stuck >= stuckMax {
 		used += c.waitingBytes()
 	}

@@ -11,6 +11,9 @@ type RecoveryState struct {
 	// TakesDeltas is keep.Terms.Deltas.
 	TakesDeltas     bool
 	SubscriptionLog SubscriptionLog
+	// ExemptBytes is how much of the unsent output may be the list of the subscriptions, on its way to the front port.
+	// The client has not asked for it, so it does not count for the output limit.
+	ExemptBytes int
 
 	// Protection is non-nil while the session is live and can survive a crash, because each of its writes gets a receipt:
 	// a replicated record that the request has run.

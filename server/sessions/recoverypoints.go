@@ -78,11 +78,18 @@ func (v *protection) AppendRecoveryPoint(b []byte, taken uint64) (frames []byte,
 }
 
 func (v *protection) appendState(b []byte, state *receipts.State) []byte {
-	v.shown = state
 	body := state.Script
-	if delta := state.Delta; delta != nil {
+	if state.Delta != nil {
+		delta := *state.Delta
+		if v.shown != nil && v.shown.Delta != nil && v.shown.Delta.Outline.Equal(delta.Outline) {
+			delta.Outline = keep.Outline{}
+		}
 		body = delta.Encode(v.shownChanges)
 		v.shownChanges = delta.Log.End()
+	}
+	v.shown = state
+	if v.client.Subs.Count() > manySubscriptions {
+		v.client.Kept.ExemptBytes = max(v.client.Kept.ExemptBytes, len(body))
 	}
 	return keep.AppendFrame(b, keep.KindState, body)
 }

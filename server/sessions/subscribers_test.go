@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"valkey/configs"
 	"valkey/frontend/keep"
 	"valkey/frontend/session"
 )
@@ -182,4 +183,18 @@ func TestFrontPortLearnsTheObstacle(t *testing.T) {
 	}
 	k.send("SCRIPT DEBUG YES").awaitAnswers()
 	says(t, string(k.frames.Obstacle), "SCRIPT DEBUG")
+}
+
+func TestStateDoesNotCountForTheOutputLimit(t *testing.T) {
+	const requests, names = 40, 100
+	n := newNode(t).serve()
+	k := n.connect()
+	for i := range requests {
+		k.send("SUBSCRIBE" + channels(i*names, names)).awaitAnswers()
+	}
+	k.replies = nil
+	next := n.replica().promote(keep.Hog{})
+	next.batch(func() { next.Config.ClientOutputBufferLimit[configs.OutputPubsub].Hard = 1 << 10 })
+	says(t, k.moveTo(next), keep.OK)
+	k.send("PING").gets("*2 $4 pong")
 }
