@@ -41,6 +41,8 @@ type node struct {
 
 	// lags is true while the replicas acknowledge nothing.
 	lags bool
+	// beforeCommand, unless it is nil, runs before each request, in the same batch.
+	beforeCommand func()
 	// stream has all that the node has sent to its replicas.
 	stream []func(replica *node)
 	// outOfBandBytes is the size of the messages beside that stream.
@@ -205,6 +207,9 @@ func (n *node) Run(r *netloop.Round) {
 }
 
 func (n *node) execute(cmd *netloop.Command, cl *session.Client) {
+	if n.beforeCommand != nil {
+		n.beforeCommand()
+	}
 	if !sessions.Concerns(cl) || !n.keeper.Take(&n.conns, cmd, cl) {
 		batch := []engine.Prepared{{Client: cl, Argv: cmd.Args, Size: cmd.Size}}
 		n.Engine.Prepare(batch)

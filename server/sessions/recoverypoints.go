@@ -19,6 +19,9 @@ type recoveryPoints struct {
 	lastOffset int64
 	// lastMs is when the session's last boundary was recorded.
 	lastMs clock.Instant
+	// awaitedChanges is Subscriptions.Changes as of the last boundary. If it differs, the output may have uncommitted
+	// messages although no subscription is left.
+	awaitedChanges uint32
 	// shown is the session state that the front port has, or nil if that is unknown.
 	shown *receipts.State
 	// shownChanges is the position in the session's keep.ChangeLog up to which the front port has been sent it.
@@ -123,8 +126,9 @@ func (v *protection) addBoundary(taken uint64) obstacle {
 		v.owesBoundary = true
 		v.await(e.History.Offset() + 1)
 		return noObstacle
-	case listens || cl.Kept.Exposed:
+	case listens || cl.Kept.Exposed || cl.Subs.Changes() != v.awaitedChanges:
 		cl.Kept.Exposed = false
+		v.awaitedChanges = cl.Subs.Changes()
 		v.await(e.History.Offset())
 	}
 	boundary := receipts.Boundary{

@@ -13,6 +13,7 @@ import (
 
 	"valkey/configs"
 	"valkey/frontend/keep"
+	"valkey/frontend/resp"
 	"valkey/frontend/session"
 )
 
@@ -197,4 +198,21 @@ func TestStateDoesNotCountForTheOutputLimit(t *testing.T) {
 	next.batch(func() { next.Config.ClientOutputBufferLimit[configs.OutputPubsub].Hard = 1 << 10 })
 	says(t, k.moveTo(next), keep.OK)
 	k.send("PING").gets("*2 $4 pong")
+}
+
+func TestLastUnsubscribeReleasesNoUncommittedMessage(t *testing.T) {
+	n := newNode(t).serve()
+	k := n.connect()
+	k.send("SUBSCRIBE c").gets("*3 $9 subscribe $1 c :1")
+	next := n.replica()
+	n.batch(func() {
+		n.lags = true
+		n.beforeCommand = func() {
+			n.Engine.Front.Publish([]byte("c"), []byte("lost"))
+			n.Append(-1, resp.AppendCommand(nil, "PUBLISH", "c", "lost"))
+		}
+	})
+	k.send("UNSUBSCRIBE").receive(func() bool { return bytes.Contains(k.replies, []byte("unsubscribe")) })
+	says(t, k.moveTo(next.promote(keep.Hog{})), keep.OK)
+	k.gets("*3 $11 unsubscribe $1 c :0")
 }
