@@ -41,6 +41,7 @@ func (k *Keeper) Take(conns *shell.Conns, cmd *netloop.Command, cl *session.Clie
 	case kept.Failed:
 		refuse(conn, cl, keep.ErrCommand)
 	case string(cmd.Args[0]) != keep.Command:
+		k.extendJournal(cl)
 		return k.isNeedlessHello(cmd.Args)
 	default:
 		conns.Discard(conn, cl)

@@ -92,6 +92,13 @@ func (k *Keeper) Promoted(hog keep.Hog) {
 	k.Protector.noteHog(hog)
 }
 
+// extendJournal keeps the journal for an arriving session whose subscriptions take many requests.
+func (k *Keeper) extendJournal(cl *session.Client) {
+	if cl.Subs.Count() >= keep.NamesPerRequestMax {
+		k.journalEndMs = k.engine.Now() + journalMs
+	}
+}
+
 // Step runs at the end of a batch. It returns when it must run next, or 0.
 func (k *Keeper) Step(nowMs clock.Instant) (nextMs clock.Instant) {
 	if subs := &k.engine.Front.PubSub; subs.Journal != nil && (nowMs >= k.journalEndMs || k.isReplica()) {

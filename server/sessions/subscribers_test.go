@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"valkey/configs"
 	"valkey/frontend/keep"
@@ -215,4 +216,22 @@ func TestLastUnsubscribeReleasesNoUncommittedMessage(t *testing.T) {
 	k.send("UNSUBSCRIBE").receive(func() bool { return bytes.Contains(k.replies, []byte("unsubscribe")) })
 	says(t, k.moveTo(next.promote(keep.Hog{})), keep.OK)
 	k.gets("*3 $11 unsubscribe $1 c :0")
+}
+
+func TestJournalWaitsForManySubscriptions(t *testing.T) {
+	n := newNode(t).serve()
+	k := n.connect()
+	k.send("SUBSCRIBE" + channels(0, 2*keep.NamesPerRequestMax)).awaitAnswers()
+	next := n.replica()
+	next.keeper.Expect(nil)
+	next.promote(keep.Hog{}).pass(9 * time.Second)
+	says(t, k.moveTo(next), keep.OK)
+	for _, isKept := range []bool{true, false} {
+		next.pass(9 * time.Second)
+		next.batch(func() {
+			if got := next.Engine.Front.PubSub.Journal != nil; got != isKept {
+				t.Errorf("the journal is kept: %v", got)
+			}
+		})
+	}
 }

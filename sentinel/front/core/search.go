@@ -130,6 +130,14 @@ func (q *search) terms() *keep.Terms {
 	return terms
 }
 
+// appendNext is handshake.appendNext. A long state extends the timeout for as long as the server keeps taking it.
+func (q *search) appendNext(b []byte, limit int) []byte {
+	if limit > 0 && len(q.unsent) > ReadMax {
+		q.due = q.session.pool.Now + q.wait()
+	}
+	return q.handshake.appendNext(b, limit)
+}
+
 // endTry detaches the session from its server, aborting any handshake. The session then waits for its next attempt to
 // connect.
 func (q *search) endTry() {
