@@ -307,3 +307,25 @@ func TestACopySharesRepliesAndOutlastsThem(t *testing.T) {
 		}
 	}
 }
+
+func TestEarlierStatesStayUntilConfirmedOrTooMany(t *testing.T) {
+	const fitting = 8
+	p := newPrimary(t)
+	s := p.open(1)
+	for i := range byte(fitting + 4) {
+		s.state = &State{Sealed: make([]byte, earlierBytesMax/fitting)}
+		s.state.Sealed[0] = i
+		s.write("reply")
+		p.commit()
+	}
+	if got := len(p.replica.records[s.key].earlier); got != fitting {
+		t.Errorf("%d earlier states are kept", got)
+	}
+	s.settle()
+	s.write("reply")
+	p.commit()
+	if got := len(p.replica.records[s.key].earlier); got != 0 {
+		t.Errorf("%d earlier states outlast the confirmation", got)
+	}
+	mustAddUp(t, &p.replica)
+}
