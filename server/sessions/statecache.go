@@ -1,7 +1,6 @@
 package sessions
 
 import (
-	"valkey/frontend/acl"
 	"valkey/frontend/keep"
 	"valkey/frontend/session"
 	"valkey/server/sessions/receipts"
@@ -17,9 +16,9 @@ type stateCache struct {
 	takenThen uint64
 	// sealedChanges is the position in the session's keep.ChangeLog that its receipts have reached.
 	sealedChanges uint64
-	// checkedUser is the user for which ownsSubscriptions has the result of Client.OwnsSubscriptions, or nil.
-	checkedUser       *acl.User
-	ownsSubscriptions bool
+	// hasForeign is true if, at checkedLogin, the session had subscriptions that only an earlier login may have.
+	hasForeign   bool
+	checkedLogin *session.Login
 
 	mayGetEvents bool
 	// mayDescribeMany limits a session that has more than manySubscriptions, but cannot use a keep.Delta, to one
@@ -74,19 +73,20 @@ func (v *protection) newState() (*receipts.State, obstacle) {
 		v.mayDescribeMany = false
 	}
 	cl.Kept.SubscriptionLog.Stop()
-	v.checkedUser = nil
+	v.checkedLogin, v.hasForeign = nil, false
 	return &receipts.State{Script: v.all.Engine.Front.KeptState(cl, session.HandOver{})}, noObstacle
 }
 
+// mayUseDelta searches the subscriptions only after a login, since nothing else gives a user those of another.
 func (v *protection) mayUseDelta() bool {
-	cl := v.client
-	if !cl.Kept.TakesDeltas {
+	kept := v.client.Kept
+	if !kept.TakesDeltas {
 		return false
 	}
-	if v.checkedUser != cl.User {
-		v.checkedUser, v.ownsSubscriptions = cl.User, cl.OwnsSubscriptions()
+	if v.checkedLogin != kept.Login {
+		v.checkedLogin, v.hasForeign = kept.Login, !v.client.OwnsSubscriptions()
 	}
-	return v.ownsSubscriptions
+	return !v.hasForeign
 }
 
 // newDelta returns a state that has the changes of the subscriptions that the front port has not confirmed.

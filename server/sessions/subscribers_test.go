@@ -141,9 +141,11 @@ func TestAChangeCostsTheSameWithManyChannels(t *testing.T) {
 }
 
 func TestSubscriptionsContinueUnderALoginThatMayHaveThem(t *testing.T) {
+	many := "SUBSCRIBE" + channels(0, 99)
 	for name, pipeline := range map[string]string{
-		"an earlier login":   "AUTH wide pw; SUBSCRIBE" + channels(0, 99) + " other; INCR n; AUTH narrow pw",
-		"a channel given up": "AUTH wide pw; SUBSCRIBE other" + channels(0, 100) + "; INCR n; UNSUBSCRIBE other; AUTH narrow pw",
+		"an earlier login":   "AUTH wide pw; " + many + " other; INCR n; AUTH narrow pw",
+		"a login in between": "AUTH narrow pw; " + many + "; INCR n; AUTH wide pw; SUBSCRIBE other; AUTH narrow pw",
+		"a channel given up": "AUTH wide pw; " + many + " c99 other; INCR n; UNSUBSCRIBE other; AUTH narrow pw",
 	} {
 		t.Run(name, func(t *testing.T) {
 			withUsers := func(n *node) *node {
