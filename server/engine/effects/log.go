@@ -84,6 +84,8 @@ type Pending struct {
 	holds int
 	// spilled is how many bytes Spill has already sent to the sinks, MULTI included.
 	spilled int
+	// rider is nil unless SetRider has been called since the last propagation.
+	rider Rider
 }
 
 type effect struct {
@@ -191,7 +193,7 @@ func (l *Log) RecordCommand(to Sinks, db int, argv [][]byte, known Known) {
 	}
 	p.wire, f.end = w.Buf, len(w.Buf)
 	if p.holds == 0 {
-		l.propagate(true)
+		l.Propagate(true)
 	}
 }
 
@@ -276,6 +278,9 @@ func (l *Log) Held() bool { return l.pending.holds > 0 }
 // Propagate gives the pending effects to their sinks, and returns their size on the wire. With atomic, several effects
 // form a transaction.
 func (l *Log) Propagate(atomic bool) (bytes int) {
+	if l.pending.rider != nil {
+		return l.propagateWithRider()
+	}
 	if len(l.pending.list) == 0 && l.pending.spilled == 0 {
 		return 0
 	}

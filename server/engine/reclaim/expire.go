@@ -154,6 +154,11 @@ func (x *Expirer) sweepFields(db *store.DB, en store.Entry) (some, more bool) {
 	}
 	x.with.Changes.Passed()
 	front.Stats.ExpiredFields += uint64(len(x.ends))
+	x.with.Keyspace.Changed(db.ID(), x.name, nil)
+	x.with.Events.Publish(configs.NotifyHash, "hexpired", db.ID(), x.name)
+	if !en.Exists() {
+		x.with.Events.Publish(configs.NotifyGeneric, "del", db.ID(), x.name)
+	}
 	if log := x.with.Effects; log.Wanted() {
 		log.Hold()
 		log.RecordLapse(db.ID(), x.fieldDeletion())
@@ -162,11 +167,6 @@ func (x *Expirer) sweepFields(db *store.DB, en store.Entry) (some, more bool) {
 		}
 		log.Release()
 		log.Propagate(true)
-	}
-	x.with.Keyspace.Changed(db.ID(), x.name, nil)
-	x.with.Events.Publish(configs.NotifyHash, "hexpired", db.ID(), x.name)
-	if !en.Exists() {
-		x.with.Events.Publish(configs.NotifyGeneric, "del", db.ID(), x.name)
 	}
 	x.name, x.fields = session.Emptied(x.name), session.Emptied(x.fields)
 	return true, more
