@@ -82,6 +82,8 @@ type Residue struct {
 	Caching  bool   `json:"caching,omitempty"`
 	// Aborted is true if a command was refused inside MULTI, so that EXEC must fail (Transaction.Dirty).
 	Aborted bool `json:"aborted,omitempty"`
+	// Dependence is zero unless the session needs local messages to recover from a crash.
+	Dependence Dependence `json:"dependence,omitzero"`
 
 	HandOver
 }
@@ -124,6 +126,9 @@ func (c *Client) settings() settings {
 	}
 	if t := c.Tracking; t != nil {
 		s.residue.Redirect, s.residue.Caching = t.Redirect, t.Caching
+	}
+	if k.Sources != 0 {
+		s.residue.ID, s.residue.Dependence = 0, Dependence{c.ID, k.Sources}
 	}
 	return s
 }

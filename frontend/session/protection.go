@@ -36,6 +36,9 @@ type RecoveryState struct {
 	// Exposed says that a blocked command may have had effects that no receipt (replicated record of the session's
 	// progress) reports. The session's next recovery point clears it.
 	Exposed bool
+	// Sources are those whose local messages the session gets, as of its last receipt or recovery point. It is 0 without
+	// Protection.
+	Sources Sources
 
 	// RecoveryPoints is the number of recovery points that the session's earlier [Protection] values have sent to the
 	// front port.

@@ -19,12 +19,20 @@ type PubSub struct {
 	Recorder Recorder
 	// Delivered counts the deliveries of published messages, apart from keyspace events and the sentinels' hellos.
 	Delivered uint64
-	encoded   [4][]byte
+	// HasModules is true while a C module is loaded, which could publish on any channel.
+	HasModules bool
+
+	// reachedProtected is set by each delivery to a crash-protected session.
+	reachedProtected bool
+	encoded          [4][]byte
 }
 
-// Recorder is called for each published message, except keyspace events. kind is Channel or Shard.
+// Recorder is called for each message. kind is Channel or Shard.
 type Recorder interface {
+	// Record takes a message that the replication stream carries.
 	Record(kind Kind, channel, message []byte)
+	// RecordLocal takes any other message. isHeard says whether a crash-protected session has got it.
+	RecordLocal(from Sources, kind Kind, channel, message []byte, isHeard bool)
 }
 
 // Topics maps names to their subscribers.
@@ -220,17 +228,20 @@ func (f *Front) Publish(channel, message []byte) int {
 	if r := f.PubSub.Recorder; r != nil {
 		r.Record(Channel, channel, message)
 	}
-	n := f.PublishEvent(channel, message)
+	n := f.broadcast(Channel, channel, message)
 	if string(channel) != HelloChannel {
 		f.PubSub.Delivered += uint64(n)
 	}
 	return n
 }
 
-// PublishEvent is Publish for a keyspace event. Each server generates its own events, so they bypass the Recorder.
-func (f *Front) PublishEvent(channel, message []byte) int {
-	f.PubSub.record(Channel, channel, message)
-	n := f.deliver(Channel, f.PubSub.Channels.byName[string(channel)], channel, message)
+// broadcast delivers a message of the kind Channel or Shard, and returns how many subscriptions it has matched.
+func (f *Front) broadcast(kind Kind, channel, message []byte) int {
+	f.PubSub.record(kind, channel, message)
+	n := f.deliver(kind, f.topics(kind).byName[string(channel)], channel, message)
+	if kind == Shard {
+		return n
+	}
 	for _, t := range f.PubSub.Patterns.list {
 		if t.matches(channel) {
 			n += f.deliver(Pattern, t, channel, message)
@@ -244,8 +255,7 @@ func (f *Front) PublishShard(channel, message []byte) int {
 	if r := f.PubSub.Recorder; r != nil {
 		r.Record(Shard, channel, message)
 	}
-	f.PubSub.record(Shard, channel, message)
-	n := f.deliver(Shard, f.PubSub.Shards.byName[string(channel)], channel, message)
+	n := f.broadcast(Shard, channel, message)
 	f.PubSub.Delivered += uint64(n)
 	return n
 }
@@ -274,6 +284,9 @@ func (f *Front) deliver(k Kind, t *topic, channel, message []byte) int {
 	}()
 	var large [len(encoded)]*sharedMessage
 	for _, c := range t.subscribers.list {
+		if c.CrashProtected() {
+			f.PubSub.reachedProtected = true
+		}
 		proto := c.W.Proto
 		if len(encoded[proto]) == 0 {
 			encoded[proto] = encodeMessage(encoded[proto], proto, k, t.name, channel, message)

@@ -1,9 +1,6 @@
 package session
 
-import (
-	"slices"
-	"strings"
-)
+import "slices"
 
 // Subscriptions are the channels, patterns and shard channels that a client listens to. The zero value has none.
 type Subscriptions struct {
@@ -17,15 +14,6 @@ type Subscriptions struct {
 
 // Count is the number of all subscriptions of every kind.
 func (s *Subscriptions) Count() int { return s.Channels.Len() + s.Patterns.Len() + s.Shards.Len() }
-
-// MayGetEvents reports whether a keyspace event could match one of the subscriptions.
-func (s *Subscriptions) MayGetEvents() bool { return s.toEvents > 0 }
-
-func mayMatchEvents(k Kind, name string) bool {
-	const prefix = "__key"
-	isWide := k == Pattern && strings.HasPrefix(prefix, name[:literal([]byte(name))])
-	return isWide || k != Shard && strings.HasPrefix(name, prefix)
-}
 
 // Set is a set that keeps insertion order, except that a removal moves the last value into the gap. Most sets have a
 // single value, and there may be a million sets, so only large ones have a map.
@@ -95,3 +83,6 @@ func (s *Set[K]) removeAt(i int) {
 	clear(s.list[last:])
 	s.list = s.list[:last]
 }
+
+// MayGetEvents reports whether a keyspace event could match one of the subscriptions.
+func (s *Subscriptions) MayGetEvents() bool { return s.toEvents > 0 }

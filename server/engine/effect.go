@@ -27,6 +27,15 @@ func (c *Call) Replicate(argv ...[]byte) {
 	c.Server.Effects.Record(c.unmuted(effects.ToReplicas), effects.AnyDB, argv)
 }
 
+// InStream reports whether the replication stream carries the call's effects. It does not if a script or module has
+// switched that off, or if a module makes the call while a replica runs the stream.
+func (c *Call) InStream() bool {
+	if outermost := c.engine.calls[0].Client; outermost.Replays {
+		return c.Client == outermost
+	}
+	return c.unmuted(effects.ToReplicas) != 0
+}
+
 // NoEffect keeps the command itself from being propagated to the AOF and the replicas.
 func (c *Call) NoEffect() { c.ownEffects = true }
 

@@ -120,7 +120,7 @@ func apiPublishMessageShard(_ *Context, channel, message *String) int {
 // publish sends a message to this server's subscribers, and in a cluster to those of other nodes. It is not replicated.
 func publish(channel, message *String, shard bool) (receivers int) {
 	server := &host.engine.Parts
-	receivers = routing.Deliver(server, channel.bytes(), message.bytes(), shard)
+	receivers = routing.DeliverLocal(server, channel.bytes(), message.bytes(), shard)
 	if bus := routing.BusOf(server); bus != nil {
 		bus.Publish(channel.bytes(), message.bytes(), shard)
 	}

@@ -86,7 +86,7 @@ func (h *Host) Load(l configs.Library) error {
 		h.discard(m)
 		return err
 	}
-	h.modules = append(h.modules, m)
+	h.setModules(append(h.modules, m))
 	// Matched by Valkey's tests: the whole text.
 	log(session.LogNotice, fmt.Sprintf("Module '%s' loaded from %s", m.name, l.Path))
 	log(session.LogVerbose, "Some functions of the module API are absent",
@@ -196,7 +196,7 @@ func (h *Host) Unload(name string) error {
 			return errUnloadRefused
 		}
 	}
-	h.modules = slices.DeleteFunc(h.modules, func(o *Module) bool { return o == m })
+	h.setModules(slices.DeleteFunc(h.modules, func(o *Module) bool { return o == m }))
 	h.events.moduleChanged(m, subeventModuleUnloaded)
 	h.discard(m)
 	m.log(session.LogNotice, "Module unloaded")
@@ -240,6 +240,11 @@ func (h *Host) find(name string) *Module {
 		}
 	}
 	return nil
+}
+
+func (h *Host) setModules(modules []*Module) {
+	h.modules = modules
+	h.engine.Front.PubSub.HasModules = len(h.Loaded()) > 0
 }
 
 // Loaded implements engine.Libraries.

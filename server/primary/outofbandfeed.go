@@ -13,7 +13,8 @@ type Sessions interface {
 	Flush()
 	// Opening returns the encoded messages that a newly connected replica gets first. It returns nil if there are no
 	// receipts (records of which session requests have run). The parts are not empty, and never change.
-	Opening() [][]byte
+	// The replica's stream begins at offset.
+	Opening(offset int64) [][]byte
 }
 
 const (
@@ -200,7 +201,7 @@ func (p *Primary) seal() (hasGrown bool) {
 // out-of-band messages. It is called just before f's stream begins.
 func (p *Primary) sealReader(f *follower) *sealedReader {
 	p.Sessions.Flush()
-	opening := p.Sessions.Opening()
+	opening := p.Sessions.Opening(f.reader.Offset())
 	if opening != nil {
 		p.openOutOfBand()
 	}

@@ -8,6 +8,8 @@ type Sessions interface {
 	// HasTable reports whether the server holds receipts (records of which session requests have run), and so could
 	// recover the sessions of its last primary.
 	HasTable() bool
+	// BeginLink is called before anything of a new link's stream.
+	BeginLink()
 	// TakeOutOfBand handles an out-of-band message: one that the primary sends between two commands of its stream, and
 	// that carries receipts (records of which session requests have run).
 	TakeOutOfBand(message []byte)

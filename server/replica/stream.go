@@ -24,6 +24,7 @@ func (f *primaryLink) begin(l *link.Link) error {
 		cl := &session.Client{Replays: true}
 		cl.Link = &primaryConn{conn: l.Conn(), client: cl, wake: f.wake, ahead: &f.ahead, killed: f.noteDown}
 		f.down, f.receipts = false, receiptsUnknown
+		r.Sessions.BeginLink()
 		e.Front.Connect(cl)
 		e.Stats.Connections--                 // This is not a connection that the server has accepted.
 		cl.User, cl.Authenticated = nil, true // The primary's commands bypass ACLs.

@@ -2,6 +2,7 @@ package sessions
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 
 	"valkey/frontend/keep"
@@ -101,7 +102,9 @@ func refuse(conn *netloop.Conn, cl *session.Client, why error) {
 func (k *Keeper) resume(a *arrival, residue []byte) error {
 	e, cl := k.engine, a.client
 	var r session.Residue
-	if json.Unmarshal(residue, &r) != nil || r.ID < idMin || r.ID >= idEnd || r.Reply > session.ReplySkip {
+	err := json.Unmarshal(residue, &r)
+	r.ID = cmp.Or(r.ID, r.Dependence.ID)
+	if err != nil || r.ID < idMin || r.ID >= idEnd || r.Reply > session.ReplySkip {
 		return keep.ErrState
 	}
 	if err := k.admit(a, &r); err != nil {
@@ -141,6 +144,8 @@ func (k *Keeper) admit(a *arrival, r *session.Residue) error {
 	switch {
 	case !isProven && !isStillOpen && r.History == "" && r.Process == k.process:
 		return keep.ErrClosed
+	case a.recovery != nil && !k.Protector.local.covers(r.Dependence.Sources, a.recovery.found.Offset):
+		return keep.ErrMessages
 	case a.recovery != nil:
 		return k.Protector.check(a.recovery, a.client, r.ID)
 	case a.client.Subs.Count() > 0 && (!seamless || e.Front.PubSub.Journal == nil):

@@ -1,17 +1,14 @@
 package sessions
 
 import (
-	"cmp"
-	"slices"
-
 	"valkey/frontend/session"
 	"valkey/internal/clock"
 	"valkey/server/engine"
 	"valkey/server/engine/change"
 )
 
-// backlog keeps the recent Pub/Sub messages of the replication stream, to redeliver them to the subscribers of a lost
-// primary. It has two generations, and drops the older when the younger is full or old enough.
+// backlog keeps recent Pub/Sub messages, to redeliver them to the subscribers of a lost primary. It has two
+// generations, and drops the older when the younger is full or old enough.
 type backlog struct {
 	engine     *engine.Engine
 	young, old generation
@@ -19,60 +16,42 @@ type backlog struct {
 	beganMs clock.Instant
 }
 
-// generation holds all messages from replication offset start up to the next generation's start.
-type generation struct {
-	start    int64
-	messages []recorded
-	text     []byte
-}
-
-// recorded locates one message in generation.text, where its channel starts at index at, followed by its payload.
-type recorded struct {
-	// offset is the replication offset just before the command that published the message.
-	offset int64
-	at     int
-	// channel and end are the indexes in generation.text at which the channel and the payload end.
-	channel, end int
-	kind         session.Kind
-}
-
-const (
-	generationBytes = 16 << 20
-	generationMs    = 15_000
-	recordedBytes   = 40
-)
+const generationMs = 15_000
 
 func newBacklog(e *engine.Engine) backlog {
 	start := generation{start: e.History.Offset()}
 	return backlog{engine: e, young: start, old: start}
 }
 
-// Record implements session.Recorder. It skips messages that are not replicated, and the sentinels' hello messages.
-func (b *backlog) Record(kind session.Kind, channel, message []byte) {
+// record adds a published message, at the offset just before its command. It skips messages that are not replicated,
+// and the sentinels' hello messages.
+func (b *backlog) record(kind session.Kind, channel, payload []byte) (isAdded bool) {
 	e := b.engine
 	offset, isInStream := e.History.Offset(), e.Changes.Allows(change.Message)
 	if call := e.Front.Current(); call != nil && call.Client.Replays {
 		offset, isInStream = e.History.Replaying(), true
 	}
 	if !isInStream || string(channel) == session.HelloChannel {
-		return
+		return false
 	}
-	if g := &b.young; len(g.text)+len(g.messages)*recordedBytes+len(channel)+len(message) > generationBytes {
+	b.add(message{offset: offset, kind: kind, channel: channel, payload: payload})
+	return true
+}
+
+func (b *backlog) add(m message) {
+	g := &b.young
+	if !g.fits(m) {
 		b.turn()
 	}
-	g := &b.young
-	if len(channel)+len(message) > generationBytes {
-		g.start = offset + 1
+	if !g.fits(m) {
+		g.start = m.offset + 1
 		b.old = generation{start: g.start}
 		return
 	}
 	if len(g.messages) == 0 {
-		b.beganMs = e.Now()
+		b.beganMs = b.engine.Now()
 	}
-	m := recorded{offset: offset, at: len(g.text), channel: len(g.text) + len(channel), kind: kind}
-	g.text = append(append(g.text, channel...), message...)
-	m.end = len(g.text)
-	g.messages = append(g.messages, m)
+	g.add(m)
 }
 
 // turn rotates the backlog's two generations of messages: the young one becomes the old one, and the old one is dropped
@@ -82,7 +61,7 @@ func (b *backlog) turn() {
 	if last < 0 {
 		return
 	}
-	next := generation{start: b.young.messages[last].offset + 1, messages: b.old.messages[:0], text: b.old.text[:0]}
+	next := b.old.emptied(b.young.messages[last].offset + 1)
 	b.old, b.young = b.young, next
 	b.beganMs = b.engine.Now()
 }
@@ -106,13 +85,21 @@ func (b *backlog) recent() int64 { return b.young.start }
 // has reports whether the backlog has all messages from offset onward.
 func (b *backlog) has(offset int64) bool { return b.engine != nil && offset >= b.old.start }
 
+func (b *backlog) generations() [2]*generation { return [...]*generation{&b.old, &b.young} }
+
+// search returns the number of messages before offset.
+func (b *backlog) search(offset int64) int { return b.old.search(offset) + b.young.search(offset) }
+
+func (b *backlog) at(i int) message {
+	if i < len(b.old.messages) {
+		return b.old.at(i)
+	}
+	return b.young.at(i - len(b.old.messages))
+}
+
 // redeliver sends cl the messages from offset onward that match its subscriptions.
 func (b *backlog) redeliver(cl *session.Client, offset int64) {
-	byOffset := func(m recorded, offset int64) int { return cmp.Compare(m.offset, offset) }
-	for _, g := range [...]*generation{&b.old, &b.young} {
-		first, _ := slices.BinarySearchFunc(g.messages, offset, byOffset)
-		for _, m := range g.messages[first:] {
-			b.engine.Front.Redeliver(cl, m.kind, g.text[m.at:m.channel], g.text[m.channel:m.end])
-		}
+	for _, g := range b.generations() {
+		g.candidates(&cl.Subs, offset, func(m message) { b.engine.Front.Redeliver(cl, m.kind, m.channel, m.payload) })
 	}
 }

@@ -81,12 +81,13 @@ func (k *Keeper) handOver(cl *session.Client) bool {
 	if cl.QueuedBytes > keep.CarriedMax || cl.ArgvBytes > keep.CarriedMax {
 		return false
 	}
+	// The state of an unprotected session has no session.Dependence, so a successor of any release takes it.
+	if v := protectionOf(cl); v != nil {
+		v.drop()
+	}
 	kept.HandOverFrames = keep.AppendFrame(nil, keep.KindState, e.Front.KeptState(cl, at))
 	if b := cl.Block; b != nil {
 		kept.HandOverFrames = keep.AppendFrame(kept.HandOverFrames, keep.KindWaiting, resp.AppendCommand(nil, b.Argv...))
-	}
-	if v := protectionOf(cl); v != nil {
-		v.drop()
 	}
 	leave(e, cl, session.KeptLeaving)
 	return true

@@ -64,6 +64,7 @@ func (k *Keeper) Open(o Options) {
 	e := o.Engine
 	*k = Keeper{engine: e, process: rand.Uint64(), failingOver: e.States.New()}
 	k.Protector.open(o)
+	k.Protector.failingOver = k.failingOver
 	k.guests.looks = map[*session.Client]int{}
 	e.Observers.Add(observe.Observer{When: state.Always, Disconnected: k.guests.remove})
 	engine.Register[replication.Sessions](e, k)

@@ -19,6 +19,9 @@ var (
 	typeLong  = []byte("L")
 	typePiece = []byte("P") // typePiece is the type byte for a piece of a long receipts.Message.
 	typeHog   = []byte("H") // typeHog is the type byte for a keep.Hog.
+	// typeCoverage is the type byte for a [coverage]. If there is one, it precedes a link's first copy of the receipts.
+	typeCoverage = []byte("C")
+	typeLocal    = []byte("M") // typeLocal is the type byte for messages of the [localLog].
 )
 
 var wordsProbe = [][]byte{[]byte("PING")}
@@ -26,9 +29,11 @@ var wordsProbe = [][]byte{[]byte("PING")}
 // probe appends a PING to the stream. A replica's acknowledgement of it then proves that it has all earlier messages.
 func (c *Protector) probe() { c.Engine.Effects.Record(effects.ToReplicas, effects.AnyDB, wordsProbe) }
 
-// Flush sends the replicas the pending receipts (records of which session requests have run). It implements
-// primary.Sessions.
+// Flush sends the replicas the pending receipts (records of which session requests have run) and local messages. It
+// implements primary.Sessions.
 func (c *Protector) Flush() {
+	c.relay.placeLoose()
+	c.relay.send()
 	// This demoted server has begun to relay another primary's stream, so tell its replicas to discard their receipts.
 	if c.leftAt != 0 && c.leftAt != c.Engine.History.Offset() {
 		c.leftAt = 0
@@ -57,7 +62,7 @@ func (c *Protector) sendEnd() {
 
 // Opening returns the encoded messages that a newly connected replica gets first (see [Protector.opening]), in parts,
 // or nil. It implements primary.Sessions.
-func (c *Protector) Opening() (wire [][]byte) {
+func (c *Protector) Opening(offset int64) (wire [][]byte) {
 	c.checkHistory()
 	if !c.isLeading() {
 		return nil
@@ -69,7 +74,7 @@ func (c *Protector) Opening() (wire [][]byte) {
 			v.client.Wake()
 		}
 	}
-	for _, parts := range c.opening() {
+	for _, parts := range append(c.local.opening(offset), c.opening()...) {
 		wire = repl.AppendOutOfBand(wire, parts...)
 	}
 	return wire
@@ -96,6 +101,21 @@ func (c *Protector) sendScripts(words [][]byte, isLoad bool) {
 // replica.Sessions.
 func (c *Protector) HasTable() bool { return c.table.Active() }
 
+// BeginLink implements replica.Sessions.
+func (c *Protector) BeginLink() {
+	c.checkHistory()
+	c.cutLocal()
+	c.isRelayed = false
+}
+
+// cutLocal drops the local messages that do not belong to the data, as their primary's stream has ended.
+func (c *Protector) cutLocal() {
+	if !c.table.Active() {
+		c.local = localLog{}
+	}
+	c.local.cutAt(c.Engine.History.Offset())
+}
+
 // TakeOutOfBand handles a message that the primary has sent between two commands of its replication stream. It
 // implements replica.Sessions.
 func (c *Protector) TakeOutOfBand(message []byte) {
@@ -107,7 +127,15 @@ func (c *Protector) TakeOutOfBand(message []byte) {
 	case typeReceipts[0]:
 		c.followApply(c.table.Apply(body, int64(c.Engine.Now())))
 	case typeLong[0]:
+		if !c.isRelayed { // The primary has no subscriber of local messages, or is of a release that relays none.
+			c.local = localLog{}
+		}
 		c.beginLong(body)
+	case typeCoverage[0]:
+		c.isRelayed = true
+		c.local.takeCoverage(c.Engine, body)
+	case typeLocal[0]:
+		c.local.takeMessages(body)
 	case typePiece[0]:
 		c.takePiece(body)
 	case typeHog[0]:

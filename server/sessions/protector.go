@@ -2,6 +2,7 @@ package sessions
 
 import (
 	"math/rand/v2"
+	"slices"
 
 	"valkey/frontend/keep"
 	"valkey/frontend/session"
@@ -26,6 +27,12 @@ type Protector struct {
 	// backlog has the Pub/Sub messages that were published while c.table was active, for sessions that are recovered after
 	// a crash.
 	backlog backlog
+	// local has the messages that the stream does not carry. On a primary, relay and audience fill it.
+	local    localLog
+	relay    relay
+	audience audience
+	// isRelayed is true if this replica's link has said what local covers.
+	isRelayed bool
 
 	// isWanted is true once any session has asked for receipts: records of which requests have run, which let it survive a
 	// crash of the primary.
@@ -37,7 +44,9 @@ type Protector struct {
 
 	// leading is set while this server is the primary and has recorded that in c.table; see lead.
 	leading state.Set
-	message receipts.Message
+	// failingOver is Keeper.failingOver.
+	failingOver state.Set
+	message     receipts.Message
 	// committed is how far the replication stream is committed. No session may be given a recovery point beyond it. Its
 	// PrimaryTerm is 0 until some of the stream that this server has produced as primary is committed.
 	committed keep.Point
@@ -81,6 +90,7 @@ const (
 
 func (c *Protector) open(o Options) {
 	*c = Protector{Options: o, leading: o.Engine.States.New(), protections: map[receipts.Key]*protection{}}
+	c.relay.all, c.audience.all = c, c
 	c.hog.refusing = o.Engine.States.New()
 	o.Engine.Observers.Add(observe.Observer{When: c.leading | state.Replica, Disconnected: c.disconnected})
 }
@@ -123,6 +133,7 @@ func (c *Protector) step(nowMs clock.Instant) (nextMs clock.Instant) {
 	c.followHog()
 	c.checkHistory()
 	c.backlog.age(nowMs)
+	c.local.age(nowMs)
 	c.importScripts()
 	switch {
 	case c.Engine.States.Any(state.Replica):
@@ -145,6 +156,7 @@ func (c *Protector) step(nowMs clock.Instant) (nextMs clock.Instant) {
 	if c.unprotected && c.isCurrent && c.barrier().Serves() {
 		c.protectAll()
 	}
+	c.audience.step(nowMs)
 	if nowMs >= c.expiryMs {
 		c.expiryMs = nowMs + expiryEveryMs
 		c.table.Expire(&c.message, int64(nowMs), func(key receipts.Key) bool { return c.protections[key] != nil })
@@ -182,6 +194,7 @@ func (c *Protector) reset() {
 // primary. It then sends the table to the replicas.
 func (c *Protector) lead() {
 	e := c.Engine
+	c.audience.inherit()
 	c.beginPrimaryTerm()
 	c.followTable()
 	c.isCurrent, c.leftAt = false, 0
@@ -200,6 +213,7 @@ func (c *Protector) beginPrimaryTerm() {
 func (c *Protector) resign() {
 	c.Engine.States.Set(c.leading, false)
 	c.Engine.Scripts().Watch(nil)
+	c.relay = relay{all: c}
 }
 
 // followTable starts or stops recording Pub/Sub messages in c.backlog. They are recorded only while c.table, which
@@ -208,8 +222,9 @@ func (c *Protector) followTable() {
 	switch subs := &c.Engine.Front.PubSub; {
 	case !c.table.Active():
 		c.backlog, subs.Recorder = backlog{}, nil
+		c.local = localLog{}
 	case subs.Recorder == nil:
-		c.backlog, subs.Recorder = newBacklog(c.Engine), &c.backlog
+		c.backlog, subs.Recorder = newBacklog(c.Engine), &c.relay
 	}
 }
 
@@ -270,14 +285,22 @@ func (c *Protector) Following() {
 		return
 	}
 	c.followCommit()
+	c.barrier().Release() // Until then, this batch's keyspace events count as uncommitted.
 	for _, v := range c.protections {
-		if v.hasUncommitted() && !GiveUp(v.client) {
+		if v.hasUncommitted() && !c.prefersHandOver(v.client) && !GiveUp(v.client) {
 			v.End()
 		}
 	}
 	c.Flush()
 	c.resign()
 	c.leftAt = c.Engine.History.Offset()
+}
+
+// prefersHandOver reports whether cl gets local messages, and can wait for a FAILOVER's target to take over at this
+// offset. Any target takes it then, while one of an older release or with other settings would refuse its recovery.
+func (c *Protector) prefersHandOver(cl *session.Client) bool {
+	isHeld := func(h session.Hold) bool { return !c.isCommitted(h.Mark) }
+	return cl.Kept.Sources != 0 && c.Engine.States.Any(c.failingOver) && !slices.ContainsFunc(cl.Held.Holds, isHeld)
 }
 
 // Release is called when a front port (proxy) has finished with the session that token identifies, so that the records

@@ -89,7 +89,20 @@ func Deliver(server *engine.Parts, channel, message []byte, shard bool) int {
 	if !shard {
 		return server.Front.Publish(channel, message)
 	}
-	n := server.Front.PublishShard(channel, message)
+	return countDeliveries(server, channel, message, server.Front.PublishShard(channel, message))
+}
+
+// DeliverLocal is Deliver for a module's message, which the replication stream does not carry.
+func DeliverLocal(server *engine.Parts, channel, message []byte, shard bool) int {
+	if !shard {
+		return server.Front.PublishLocal(session.FromModules, session.Channel, channel, message)
+	}
+	n := server.Front.PublishLocal(session.FromModules, session.Shard, channel, message)
+	return countDeliveries(server, channel, message, n)
+}
+
+// countDeliveries charges a shard channel's slot for n deliveries of a message, and returns n.
+func countDeliveries(server *engine.Parts, channel, message []byte, n int) int {
 	if r := Of(server); n > 0 && r != nil && server.Config.ClusterSlotStatsEnabled {
 		r.usageOf(slot.Of(channel)).BytesOut += int64(n * shardMessageBytes(channel, message))
 	}

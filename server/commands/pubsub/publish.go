@@ -19,7 +19,11 @@ var Publish = engine.Command{
 // message through the replication stream, and other cluster nodes over the bus. A cluster without sentinels uses only
 // the bus.
 func publish(c *engine.Call, shard bool) error {
-	c.Reply.Int(int64(routing.Deliver(c.Server, c.Argv[1], c.Argv[2], shard)))
+	deliver := routing.Deliver
+	if c.Front.PubSub.HasModules && !c.InStream() {
+		deliver = routing.DeliverLocal
+	}
+	c.Reply.Int(int64(deliver(c.Server, c.Argv[1], c.Argv[2], shard)))
 	switch bus := routing.BusOf(c.Server); {
 	case bus == nil:
 	case !c.Config.StrictCluster():

@@ -14,6 +14,8 @@ type Events struct {
 	observers *observe.List
 	// channel is scratch space for the name of the channel that an event is sent on.
 	channel []byte
+	// name is scratch space for the name of an event.
+	name []byte
 
 	// listened is the set of classes that listener gets. It is empty without a listener.
 	listened configs.NotifyFlags
@@ -45,18 +47,20 @@ func NewEvents(front *session.Front, observers *observe.List) *Events {
 	return &Events{front: front, observers: observers}
 }
 
-// Publish sends an event on the channels that notify-keyspace-events asks for, if that includes the event's class.
+// Publish sends an event on the channels that notify-keyspace-events asks for, if that includes the event's class. It
+// must precede the propagation of the change, so that the event survives a crash exactly if the change does.
 func (v *Events) Publish(class configs.NotifyFlags, event string, db int, key []byte) {
 	if v.listened&class != 0 {
 		v.listener(class, event, db, key)
 	}
 	flags, subs := v.front.Config.NotifyKeyspaceEvents, &v.front.PubSub
-	if flags&class == 0 || subs.Channels.Len()+subs.Patterns.Len() == 0 && subs.Journal == nil {
+	if flags&class == 0 || subs.Channels.Len()+subs.Patterns.Len() == 0 && subs.Journal == nil && subs.Recorder == nil {
 		return
 	}
 	if flags&configs.NotifyKeyspace != 0 {
 		v.channel = append(appendChannel(v.channel[:0], "__keyspace@", db), key...)
-		v.send([]byte(event))
+		v.name = append(v.name[:0], event...)
+		v.send(v.name)
 	}
 	if flags&configs.NotifyKeyevent != 0 {
 		v.channel = append(appendChannel(v.channel[:0], "__keyevent@", db), event...)
@@ -69,7 +73,7 @@ func (v *Events) send(message []byte) {
 	if v.observers.WantPushes() {
 		v.front.PubSub.Listeners(v.channel, v.observers.Pushing)
 	}
-	v.front.PublishEvent(v.channel, message)
+	v.front.PublishLocal(session.FromKeyspace, session.Channel, v.channel, message)
 }
 
 func appendChannel(b []byte, prefix string, db int) []byte {
