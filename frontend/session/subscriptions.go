@@ -83,6 +83,3 @@ func (s *Set[K]) removeAt(i int) {
 	clear(s.list[last:])
 	s.list = s.list[:last]
 }
-
-// MayGetEvents reports whether a keyspace event could match one of the subscriptions.
-func (s *Subscriptions) MayGetEvents() bool { return s.toEvents > 0 }

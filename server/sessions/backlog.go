@@ -96,10 +96,3 @@ func (b *backlog) at(i int) message {
 	}
 	return b.young.at(i - len(b.old.messages))
 }
-
-// redeliver sends cl the messages from offset onward that match its subscriptions.
-func (b *backlog) redeliver(cl *session.Client, offset int64) {
-	for _, g := range b.generations() {
-		g.candidates(&cl.Subs, offset, func(m message) { b.engine.Front.Redeliver(cl, m.kind, m.channel, m.payload) })
-	}
-}

@@ -18,7 +18,7 @@ const (
 	obstacleSize    obstacle = "its subscriptions and settings are more than it can carry"
 	obstacleLogin   obstacle = "it keeps changing many subscriptions, of which its present user may not have some"
 
-	obstacleMessages obstacle = "it may get keyspace events or a module's messages, which are not replicated"
+	obstacleMessages obstacle = "a pause of writes has kept a keyspace event or a module's message from the replicas"
 )
 
 // lastingObstacle returns what ties a session to this server, whatever it is doing at the moment.

@@ -190,6 +190,10 @@ func (v *protection) drop() {
 	kept.Protection, kept.RecoveryPoints = nil, kept.RecoveryPoints+v.sessionLog.RecoveryPoints()
 	kept.Exposed = false
 	kept.SubscriptionLog.Stop()
+	if kept.Sources != 0 && !v.isReleased {
+		c.audience.noteAbsence()
+	}
+	kept.Sources = 0
 	delete(c.protections, v.key)
 	if !v.client.CloseASAP {
 		c.unprotected = true

@@ -107,7 +107,7 @@ func (c *Protector) complete(r *recovery, cl *session.Client) {
 	c.blame(r, cl)
 	cl.W.Raw(r.found.Replies)
 	if cl.Subs.Count() > 0 {
-		c.backlog.redeliver(cl, r.found.Offset)
+		c.redeliver(cl, r.found.Offset)
 	}
 	if !r.question.Idle {
 		c.recovered++

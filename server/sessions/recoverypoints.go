@@ -126,6 +126,8 @@ func (v *protection) addBoundary(taken uint64) obstacle {
 		v.owesBoundary = true
 		v.await(e.History.Offset() + 1)
 		return noObstacle
+	case listens && !v.all.audience.prepareBoundary(cl):
+		return obstacleMessages
 	case listens || cl.Kept.Exposed || cl.Subs.Changes() != v.awaitedChanges:
 		cl.Kept.Exposed = false
 		v.awaitedChanges = cl.Subs.Changes()

@@ -20,7 +20,6 @@ type stateCache struct {
 	hasForeign   bool
 	checkedLogin *session.Login
 
-	mayGetEvents bool
 	// mayDescribeMany limits a session that has more than manySubscriptions, but cannot use a keep.Delta, to one
 	// description for each call of Tend. One change after another would otherwise cost quadratic time.
 	mayDescribeMany bool
@@ -38,6 +37,7 @@ const (
 // the session could not continue on another server.
 func (v *protection) describe(taken uint64) (*receipts.State, obstacle) {
 	cl := v.client
+	v.all.audience.enroll(cl)
 	if why := lastingObstacle(cl); why != noObstacle {
 		return nil, why
 	}
@@ -48,10 +48,6 @@ func (v *protection) describe(taken uint64) (*receipts.State, obstacle) {
 		}
 		v.state = state
 		v.description, v.takenThen = cl.Describe(), taken
-		v.mayGetEvents = cl.Subs.MayGetEvents()
-	}
-	if cl.Subs.Count() > 0 && v.mayMissMessages() {
-		return nil, obstacleMessages
 	}
 	if len(v.state.Script) > keep.CarriedMax {
 		return nil, obstacleSize
@@ -103,14 +99,6 @@ func (v *protection) newDelta() (*receipts.State, obstacle) {
 	}
 	delta.Log = log.ChangeLog
 	return &receipts.State{Delta: delta}, noObstacle
-}
-
-// mayMissMessages reports whether a subscriber can get messages that are not replicated, and so would be lost in a
-// failover: keyspace events, or a C module's messages.
-func (v *protection) mayMissMessages() bool {
-	e := v.all.Engine
-	libraries := e.Front.Libraries
-	return v.mayGetEvents && e.Config.NotifyKeyspaceEvents != 0 || libraries != nil && len(libraries()) > 0
 }
 
 // replay returns keep.RecoveryPoint.Replay: how many bytes at the end of the consumed input are queued commands of a

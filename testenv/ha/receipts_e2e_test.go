@@ -86,7 +86,7 @@ func TestReceiptsAnswerForACrashedPrimary(t *testing.T) {
 		{lines("BLPOP list 0; ECHO behind"), lines("=> [list x]; => behind")},
 		{lines("XREAD BLOCK 0 STREAMS stream $"), lines("=> 5-5")},
 		{lines("PSUBSCRIBE la* => psubscribe"), lines("=> [pmessage la* later x]; PING => pong")},
-		{lines("PSUBSCRIBE __keyspace@9__:* => psubscribe"), lines("=> CLOSED")},
+		{lines("PSUBSCRIBE __keyspace@9__:* => psubscribe"), lines("=> __keyspace@9__:gone del]; PING => pong")},
 		{lines("SET k v => OK"), lines("WAIT 1 0 => 1")},
 		{lines("SCRIPT DEBUG YES => OK"), lines("=> CLOSED")},
 	}, idleStories...), 3, func() {
@@ -108,6 +108,7 @@ func TestReceiptsAnswerForACrashedPrimary(t *testing.T) {
 		f.tellReplicas(primary, "CLIENT", "UNPAUSE")
 		f.Hasten(t)
 		f.connect("RPUSH list x => 1", "PUBLISH later x")
+		f.connect("SELECT 9 => OK", "SET gone v => OK", "DEL gone => 1")
 	})
 	for i, s := range uncommittedStories {
 		talks[i].play(lines(s.after)...)
