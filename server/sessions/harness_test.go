@@ -2,6 +2,7 @@ package sessions_test
 
 import (
 	"bytes"
+	"math"
 	"path/filepath"
 	"runtime"
 	"slices"
@@ -44,9 +45,20 @@ type node struct {
 	// beforeCommand, unless it is nil, runs before each request, in the same batch.
 	beforeCommand func()
 	// stream has all that the node has sent to its replicas.
-	stream []func(replica *node)
+	stream []sent
 	// outOfBandBytes is the size of the messages beside that stream.
 	outOfBandBytes int
+	// witness is nil, or a direct subscriber whose output stays in its buffer.
+	witness *session.Client
+}
+
+// sent is an out-of-band message, or else a command of the stream.
+type sent struct {
+	message, wire []byte
+	db            int
+	// end is the offset after the command, and witnessed the length of the witness's output by then.
+	end       int64
+	witnessed int
 }
 
 var serving = barrier.Access{HasSet: true, Serves: true}
@@ -89,30 +101,45 @@ func (n *node) serve() *node {
 func (n *node) sendOutOfBand(parts ...[]byte) {
 	message := slices.Concat(parts...)
 	n.outOfBandBytes += len(message)
-	n.stream = append(n.stream, func(r *node) { r.keeper.Protector.TakeOutOfBand(message) })
+	n.stream = append(n.stream, sent{message: message})
 }
 
 // Append implements effects.Sink.
 func (n *node) Append(db int, wire []byte) {
 	n.Engine.History.Append(db, wire)
-	wire = bytes.Clone(wire)
-	n.stream = append(n.stream, func(r *node) {
-		primary := r.Client("primary")
-		primary.Replays = true
-		r.Exec(primary, enginetest.Words(resp.AppendCommand(nil, "SELECT", strconv.Itoa(max(db, 0)))))
-		r.Exec(primary, enginetest.Words(wire))
-		r.Append(db, wire)
-	})
+	s := sent{wire: bytes.Clone(wire), db: db, end: n.Engine.History.Offset()}
+	if n.witness != nil {
+		s.witnessed = len(n.witness.W.Buf)
+	}
+	n.stream = append(n.stream, s)
+}
+
+// follow takes all out-of-band messages of stream, as those travel ahead, and its commands up to the offset end.
+func (n *node) follow(stream []sent, end int64) {
+	primary := n.Client("primary")
+	primary.Replays = true
+	for _, s := range stream {
+		switch {
+		case s.message != nil:
+			n.keeper.Protector.TakeOutOfBand(s.message)
+		case s.end > n.Engine.History.Offset() && s.end <= end:
+			n.Exec(primary, [][]byte{[]byte("SELECT"), []byte(strconv.Itoa(max(s.db, 0)))})
+			n.Exec(primary, enginetest.Words(s.wire))
+			n.Append(s.db, s.wire)
+		}
+	}
 }
 
 // replica returns a server that has all that n has sent so far.
-func (n *node) replica() *node {
+func (n *node) replica() *node { return n.replicaUpTo(math.MaxInt64) }
+
+func (n *node) replicaUpTo(end int64) *node {
 	r := newNode(n.t)
 	r.Engine.SetState(state.Replica, true)
 	n.batch(func() {
-		for _, apply := range n.stream {
-			apply(r)
-		}
+		r.Config.NotifyKeyspaceEvents = n.Config.NotifyKeyspaceEvents
+		r.Engine.Front.PubSub.HasModules = n.Engine.Front.PubSub.HasModules
+		r.follow(n.stream, end)
 	})
 	return r
 }
@@ -124,13 +151,13 @@ func (n *node) promote(hog keep.Hog) *node {
 	return n.serve()
 }
 
-func (n *node) demote() {
-	n.batch(func() {
-		n.keeper.Protector.Following()
-		n.barrier.Demote()
-		n.Engine.SetState(state.Replica, true)
-		n.keeper.HandOver()
-	})
+func (n *node) demote() { n.batch(n.stepDown) }
+
+func (n *node) stepDown() {
+	n.keeper.Protector.Following()
+	n.barrier.Demote()
+	n.Engine.SetState(state.Replica, true)
+	n.keeper.HandOver()
 }
 
 // batch runs do under the engine lock, and then what the server does at the end of a batch.
