@@ -210,6 +210,7 @@ func TestPauseDelaysNoEvent(t *testing.T) {
 	}
 	n.play("CLIENT UNPAUSE")
 	listener.hears("")
+	listener.awaitFlags(keep.CrashProtected)
 	says(t, listener.moveTo(n.replica().promote(keep.Hog{})), keep.OK)
 	listener.hears("")
 }
