@@ -31,7 +31,7 @@ func sentinelIdentity() []SentinelDirective {
 		{Name: "resolve-hostnames", Form: "no", words: oneWord, kind: yesno{}, keeps: true,
 			field:   ofSentinel(func(s *Sentinel) any { return &s.ResolveHostnames }),
 			refused: yesOrNo("resolve-hostnames option."),
-			Doc:     "Accept host names in place of IP addresses. They must resolve quickly on every machine."},
+			Doc:     "Accept host names in place of IP addresses. They must resolve on every machine."},
 		{Name: "announce-hostnames", Form: "no", words: oneWord, kind: yesno{}, keeps: true,
 			field:   ofSentinel(func(s *Sentinel) any { return &s.AnnounceHostnames }),
 			refused: yesOrNo("announce-hostnames option."),

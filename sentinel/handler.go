@@ -6,7 +6,9 @@ import (
 	"valkey/frontend/command"
 	"valkey/frontend/netloop"
 	"valkey/frontend/session"
+	"valkey/frontend/session/clients"
 	"valkey/internal/clock"
+	"valkey/internal/identity"
 	"valkey/sentinel/admission"
 )
 
@@ -100,6 +102,8 @@ func (s *Sentinel) execute(
 	cl.BytesIn += uint64(cmd.Size)
 	err := s.admit(c, known)
 	switch {
+	case identity.IsQuestion(c.Argv): // Any other QUIT is unknown, as in Valkey's sentinel.
+		err = clients.Quit.Run(&c.Call)
 	case err != nil:
 	case s.turnsAway(cl, e, cmd.Args):
 		cl.CloseAfter = true

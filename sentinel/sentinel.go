@@ -17,6 +17,7 @@ import (
 	"valkey/frontend/shell"
 	"valkey/frontend/web"
 	"valkey/internal/clock"
+	"valkey/internal/names"
 	"valkey/internal/vfs"
 	"valkey/quorum"
 	"valkey/sentinel/ledger"
@@ -63,6 +64,7 @@ type Sentinel struct {
 	monitor *monitor.Monitor
 	ledger  *ledger.Ledger
 	links   *link.Links
+	names   names.Book
 	pulse   pulse
 	// localIP is the local address of the most recently opened link.
 	localIP string
@@ -159,6 +161,7 @@ func New(o Options) (*Sentinel, error) {
 	if err := s.certificates.Load(); err != nil {
 		return nil, fmt.Errorf("cannot configure TLS: %w", err)
 	}
+	s.names.Warn = func(address string) { s.log.Warn().Str("peer", address).Msg(names.Warning) }
 	s.links = link.New(s.dialer())
 	s.saving.init()
 	s.scripting = newScripting(s.emit)
@@ -273,5 +276,5 @@ func (s *Sentinel) onSignals(ch chan os.Signal) {
 
 // dialer returns a link.Dialer with the current source address and TLS configuration.
 func (s *Sentinel) dialer() link.Dialer {
-	return link.Dialer{Source: s.config.BindSourceAddr, TLS: s.certificates.Client()}
+	return link.Dialer{Source: s.config.BindSourceAddr, TLS: s.certificates.Client(), Names: &s.names}
 }

@@ -17,6 +17,7 @@ import (
 	"valkey/frontend/shell"
 	"valkey/internal/clock"
 	"valkey/internal/fastclock"
+	"valkey/internal/names"
 	"valkey/internal/vfs"
 	"valkey/server/aclsync"
 	"valkey/server/cluster"
@@ -163,10 +164,11 @@ func New(o Options) (*Server, error) {
 		Sessions: &s.sessions.Protector, LacksSet: s.strict.LacksSet, AcceptedSet: s.strict.AcceptedSet,
 	})
 	s.uploads.Open(&s.storage, s.primary.DropAll)
+	book := &names.Book{Warn: func(address string) { s.log.Warn().Str("peer", address).Msg(names.Warning) }}
 	s.replica.Open(replica.Options{
 		Context: s.ctx, Config: c, Engine: s.engine, Storage: &s.storage, Log: s.log, Version: s.facts.Version,
 		Certificates: s.certificates.Client, DropReplicas: s.primary.DropAll, Pause: &s.pause, Strict: &s.strict,
-		Users: &s.users, Sessions: &s.sessions.Protector, EndBatch: s.endBatch,
+		Users: &s.users, Sessions: &s.sessions.Protector, EndBatch: s.endBatch, Names: book,
 	})
 	s.sessions.Open(sessions.Options{
 		Engine: s.engine, Log: s.log, SendOutOfBand: s.primary.SendOutOfBand, LendOutOfBand: s.primary.LendOutOfBand,
@@ -189,7 +191,8 @@ func New(o Options) (*Server, error) {
 	s.liveness.s, s.health.s = s, s
 	engine.Register[replication.Liveness](s.engine, &s.liveness)
 	engine.Register[engine.DiskGuard](s.engine, &s.health)
-	engine.Register[*replication.Rehearsals](s.engine, &replication.Rehearsals{ProbeDisks: forecasts.probeDisks})
+	rehearsals := &replication.Rehearsals{ProbeDisks: forecasts.probeDisks, Names: book}
+	engine.Register[*replication.Rehearsals](s.engine, rehearsals)
 	if err := s.openCluster(); err != nil {
 		return nil, err
 	}

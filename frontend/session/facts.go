@@ -13,6 +13,7 @@ const RedisVersion = "7.2.4"
 type Facts struct {
 	Mode       string // standalone or sentinel
 	RunID      string
+	Secret     string // random and never shown; see package identity
 	OS         string // name, release and architecture, as from uname
 	Version    string // the Valkey version that this server is compatible with
 	Build      string // the build id of this program

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"net"
+
+	"valkey/internal/names"
 )
 
 // errSource means that bind-source-addr is not an IP address.
@@ -27,6 +29,13 @@ func Dial(ctx context.Context, address, source string, secured *tls.Config) (net
 		return nil, err
 	}
 	return Secure(ctx, conn, secured)
+}
+
+// ByName returns a dialer for the servers of a fleet, with source and secured as in [Dial]. Its connections have yet to
+// pass [Secure].
+func ByName(book *names.Book, source string, secured *tls.Config) names.Dialer {
+	connect := func(ctx context.Context, address string) (net.Conn, error) { return Dial(ctx, address, source, nil) }
+	return names.Dialer{Book: book, Connect: connect, TLS: secured}
 }
 
 // Secure runs the client side of a TLS handshake on conn, unless secured is nil. It closes conn on an error.

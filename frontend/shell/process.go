@@ -34,7 +34,7 @@ func Identify(c *configs.Config, mode, version, build string) session.Facts {
 	}
 	return session.Facts{
 		Mode: mode, Supervisor: supervised, RunID: RandomID(), OS: SystemName(), Version: version, Build: build,
-		PID: os.Getpid(), Executable: exe,
+		PID: os.Getpid(), Executable: exe, Secret: RandomID(),
 		ConfigFile: c.File, StartedMs: clock.Now(), Loops: int(c.IoThreads), GoVersion: runtime.Version(),
 	}
 }

@@ -1,43 +1,34 @@
 package sockets
 
 import (
-	"cmp"
 	"context"
 	"net"
 	"os"
 	"time"
+
+	"valkey/internal/hosts"
 )
 
 const (
-	// lookupMax limits a name lookup. It leaves the resolver time to give up on a dead name server, which takes 5 s.
-	lookupMax = 6 * time.Second
+	// BriefDialMax limits a brief dial together with its name lookup. It leaves the resolver time to give up on a dead
+	// name server, which takes 5 s.
+	BriefDialMax = 7 * time.Second
 	// If a dial has no result after secondDialAfter, a second one starts, and both get another dialsMax. That way neither
 	// a lost SYN nor a stall of this process is mistaken for a firewall.
 	secondDialAfter = 250 * time.Millisecond
 	dialsMax        = 400 * time.Millisecond
 )
 
-// DialIP connects to an IP address, and gives up when its context ends.
-type DialIP func(ctx context.Context, ip string) (net.Conn, error)
+// DialIP connects to an ip:port, and gives up when its context ends.
+type DialIP func(ctx context.Context, address string) (net.Conn, error)
 
-// DialBriefly connects to a host, giving up on each of its addresses within a second, as when a firewall drops the
-// packets. It resolves a name first, so that a slow name server does not count against that second.
-func DialBriefly(ctx context.Context, host string, dial DialIP) (net.Conn, error) {
-	lookup, cancel := context.WithTimeout(ctx, lookupMax)
-	defer cancel()
-	ips, first := net.DefaultResolver.LookupHost(lookup, host)
-	for _, ip := range ips {
-		conn, err := dialTwice(ctx, ip, dial)
-		if err == nil {
-			return conn, nil
-		}
-		first = cmp.Or(first, err)
-	}
-	return nil, first
+// Briefly returns a form of dial that gives up within a second, as when a firewall drops the packets.
+func Briefly(dial DialIP) DialIP {
+	return func(ctx context.Context, address string) (net.Conn, error) { return dialTwice(ctx, address, dial) }
 }
 
 // dialTwice returns the outcome of whichever of two dials ends first.
-func dialTwice(ctx context.Context, ip string, dial DialIP) (net.Conn, error) {
+func dialTwice(ctx context.Context, address string, dial DialIP) (net.Conn, error) {
 	type outcome struct {
 		conn net.Conn
 		err  error
@@ -55,7 +46,7 @@ func dialTwice(ctx context.Context, ip string, dial DialIP) (net.Conn, error) {
 	for _, patience := range [...]time.Duration{secondDialAfter, dialsMax} {
 		running++
 		go func() { // The goroutine ends with ctx, and the deferred function waits for it.
-			conn, err := dial(ctx, ip)
+			conn, err := dial(ctx, address)
 			outcomes <- outcome{conn, err}
 		}()
 		select {
@@ -65,5 +56,5 @@ func dialTwice(ctx context.Context, ip string, dial DialIP) (net.Conn, error) {
 		case <-time.After(patience):
 		}
 	}
-	return nil, &net.OpError{Op: "dial", Net: "tcp " + ip, Err: os.ErrDeadlineExceeded}
+	return nil, &net.OpError{Op: "dial", Net: "tcp " + hosts.Of(address), Err: os.ErrDeadlineExceeded}
 }

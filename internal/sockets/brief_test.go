@@ -16,7 +16,7 @@ func TestDialBrieflyOutlastsOneLostDial(t *testing.T) {
 	for lost, want := range []error{nil, nil, os.ErrDeadlineExceeded} {
 		synctest.Test(t, func(t *testing.T) {
 			var dials atomic.Int64
-			conn, err := sockets.DialBriefly(t.Context(), "127.0.0.1", func(ctx context.Context, _ string) (net.Conn, error) {
+			dial := sockets.Briefly(func(ctx context.Context, _ string) (net.Conn, error) {
 				if dials.Add(1) <= int64(lost) {
 					<-ctx.Done()
 					return nil, ctx.Err()
@@ -24,6 +24,7 @@ func TestDialBrieflyOutlastsOneLostDial(t *testing.T) {
 				near, _ := net.Pipe()
 				return near, nil
 			})
+			conn, err := dial(t.Context(), "127.0.0.1:6379")
 			if !errors.Is(err, want) || (conn == nil) != (want != nil) {
 				t.Errorf("with %d lost dials: %v", lost, err)
 			}

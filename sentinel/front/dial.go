@@ -29,7 +29,9 @@ func addressOf(a net.Addr) netip.AddrPort {
 // client connected to as the source address.
 func (f *port) dial(ctx context.Context, r *route, how core.Dial, limit time.Duration) (net.Conn, error) {
 	from := how.From
-	d := net.Dialer{Timeout: limit, Control: func(_, resolved string, raw syscall.RawConn) error {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	d := net.Dialer{Control: func(_, resolved string, raw syscall.RawConn) error {
 		if resolved == from.Local.String() {
 			return errLoop
 		}
@@ -41,7 +43,7 @@ func (f *port) dial(ctx context.Context, r *route, how core.Dial, limit time.Dur
 	d.KeepAliveConfig = net.KeepAliveConfig{
 		Enable: true, Idle: keepAliveEvery, Interval: keepAliveEvery, Count: keepAliveProbes,
 	}
-	server, err := d.DialContext(ctx, "tcp", r.primary)
+	server, err := f.follower.byName(d).Dial(ctx, r.primary)
 	if err != nil {
 		return nil, err
 	}

@@ -2,6 +2,7 @@ package front
 
 import (
 	"context"
+	"crypto/tls"
 	"math"
 	"net"
 	"slices"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"valkey/internal/names"
 	"valkey/sentinel/front/core"
 	"valkey/sentinel/link"
 )
@@ -60,6 +62,8 @@ type source struct {
 	again bool
 	// fleet has the settings that the sentinel has last reported on this connection.
 	fleet core.Fleet
+	// namedServers is its last list of the servers that go by host names; see members.
+	namedServers string
 
 	// before, epoch and refusal collect the replies of the current round: the first address, the config epoch, and the
 	// first error.
@@ -85,13 +89,20 @@ type follower struct {
 	// timeouts follow from the options and the sentinels' settings.
 	timeouts atomic.Pointer[core.Timeouts]
 
+	names   names.Book
+	members members
+
+	// tls is the configuration that renewTLS has last loaded, or nil.
+	tls atomic.Pointer[tls.Config]
 	// tlsTrouble is the error from loading the certificate files at the last dial, or "".
 	tlsTrouble      string
 	hasWarnedOfWait bool
 }
 
 func newFollower(ctx context.Context, o *Options, moved func(old *route)) *follower {
-	f := &follower{options: o, log: o.Log, moved: moved, links: link.New(link.Dialer{})}
+	f := &follower{options: o, log: o.Log, moved: moved, members: members{}}
+	f.names.Warn = func(address string) { f.log.Warn().Str("peer", address).Msg(names.Warning) }
+	f.links = link.New(link.Dialer{Names: &f.names})
 	for _, a := range o.Sentinels {
 		f.sources, f.views = append(f.sources, source{Address: a}), append(f.views, view{trouble: unasked})
 	}
@@ -111,6 +122,7 @@ func (f *follower) run(ctx context.Context) {
 			return
 		case <-ticks.C:
 			f.tend()
+			f.learnMembers()
 		case e := <-f.links.Events():
 			if f.links.Take(e) {
 				f.take(e)
@@ -150,7 +162,8 @@ func (f *follower) renewTLS() {
 		return
 	}
 	config, err := f.options.TLS()
-	f.links.SetDialer(link.Dialer{TLS: config})
+	f.links.SetDialer(link.Dialer{TLS: config, Names: &f.names})
+	f.tls.Store(config)
 	f.tlsTrouble = reportTLS(f.log, f.tlsTrouble, err)
 }
 
@@ -253,12 +266,16 @@ func (f *follower) answered(n int, e link.Event) {
 
 // readRecord parses the reply to "SENTINEL MASTER". A malformed number counts as 0, so such an epoch ranks last.
 func (f *follower) readRecord(s *source, items []string) {
-	number := func(field string) (n uint64) {
+	text := func(field string) string {
 		for pair := range slices.Chunk(items, 2) {
 			if len(pair) == 2 && pair[0] == field {
-				n, _ = strconv.ParseUint(pair[1], 10, 64)
+				return pair[1]
 			}
 		}
+		return ""
+	}
+	number := func(field string) uint64 {
+		n, _ := strconv.ParseUint(text(field), 10, 64)
 		return n
 	}
 	s.epoch = number("config-epoch")
@@ -268,6 +285,7 @@ func (f *follower) readRecord(s *source, items []string) {
 	milliseconds := func(field string) time.Duration {
 		return time.Duration(min(number(field), math.MaxInt32)) * time.Millisecond
 	}
+	s.namedServers = text("named-servers")
 	s.fleet.IsStrict = number("min-sync-replicas") > 0
 	s.fleet.DownAfter = milliseconds("down-after-milliseconds")
 	s.fleet.RecoverWithin = milliseconds("recover-within-milliseconds")

@@ -17,6 +17,9 @@ const (
 	answerMax = 2 * time.Second
 	// viewMemory is how long a lost sentinel's last answer still counts while a majority of the sentinels answers.
 	viewMemory = 10 * time.Second
+	// The pause between two lookups of a server's name doubles from learnPauseMin to learnPauseMax.
+	learnPauseMin = time.Second
+	learnPauseMax = 2 * time.Minute
 	// dialMax is the timeout of one attempt to connect to the primary.
 	dialMax = time.Second
 	// The kernel probes an idle connection to a server, so that its silence shows. It gives up after the most probes

@@ -1,6 +1,7 @@
 package front
 
 import (
+	"context"
 	"net"
 	"sync/atomic"
 	"time"
@@ -95,8 +96,9 @@ func (r *relay) probe(via *route) {
 	}
 	r.port.running.Go(func() {
 		defer w.isProbing.Store(false)
-		dialer := net.Dialer{Timeout: dialMax}
-		server, err := dialer.DialContext(via.ctx, "tcp", via.primary)
+		ctx, cancel := context.WithTimeout(via.ctx, dialMax)
+		defer cancel()
+		server, err := r.port.follower.byName(net.Dialer{}).Dial(ctx, via.primary)
 		if err != nil {
 			w.unanswered.Add(1)
 			return

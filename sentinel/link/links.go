@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"time"
 
+	"valkey/internal/names"
 	"valkey/internal/sockets"
 )
 
@@ -90,6 +91,8 @@ type Dialer struct {
 	// Unacknowledged is how long sent data may go unacknowledged before the kernel ends the connection. With 0 the
 	// system's default applies, which is about 15 minutes.
 	Unacknowledged time.Duration
+	// Names has the last known addresses of host names. With nil, every dial waits for its lookup.
+	Names *names.Book
 }
 
 // Links is the set of a sentinel's outgoing connections.
@@ -213,26 +216,18 @@ var errSource = errors.New("bind-source-addr is no address")
 // Dial opens a connection, with TLS if configured. With insisting, it starts further attempts while the peer does not
 // answer; see Target.Insist.
 func (d Dialer) Dial(ctx context.Context, host string, port int, insisting bool) (net.Conn, error) {
-	dialer := net.Dialer{Control: d.control}
-	if d.Source != "" {
-		ip := net.ParseIP(d.Source)
-		if ip == nil {
-			return nil, errSource
+	byName := names.Dialer{Book: d.Names, Connect: d.connect, TLS: d.TLS, ReportsRefusal: true}
+	if insisting {
+		byName.Connect = func(ctx context.Context, address string) (net.Conn, error) {
+			return insist(ctx, func(ctx context.Context) (net.Conn, error) { return d.connect(ctx, address) })
 		}
-		dialer.LocalAddr = &net.TCPAddr{IP: ip}
 	}
-	dial := func(ctx context.Context) (net.Conn, error) {
-		return dialer.DialContext(ctx, "tcp", net.JoinHostPort(host, strconv.Itoa(port)))
-	}
-	if insisting && net.ParseIP(host) != nil { // With a host name, every attempt would cost a DNS lookup.
-		once := dial
-		dial = func(ctx context.Context) (net.Conn, error) { return insist(ctx, once) }
-	}
-	c, err := dial(ctx)
+	address := net.JoinHostPort(host, strconv.Itoa(port))
+	c, err := byName.Dial(ctx, address)
 	if err != nil {
 		return nil, err
 	}
-	c = sockets.Quiet(c)
+	byName.Learn(address) // A new connection often means a new process.
 	if d.TLS == nil {
 		return c, nil
 	}
@@ -242,6 +237,23 @@ func (d Dialer) Dial(ctx context.Context, host string, port int, insisting bool)
 		return nil, err
 	}
 	return secured, nil
+}
+
+// connect opens a TCP connection to an ip:port.
+func (d Dialer) connect(ctx context.Context, address string) (net.Conn, error) {
+	dialer := net.Dialer{Control: d.control}
+	if d.Source != "" {
+		ip := net.ParseIP(d.Source)
+		if ip == nil {
+			return nil, errSource
+		}
+		dialer.LocalAddr = &net.TCPAddr{IP: ip}
+	}
+	c, err := dialer.DialContext(ctx, "tcp", address)
+	if err != nil {
+		return nil, err
+	}
+	return sockets.Quiet(c), nil
 }
 
 // tcpUserTimeout is TCP_USER_TIMEOUT, which package syscall lacks.

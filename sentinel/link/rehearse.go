@@ -6,10 +6,12 @@ import (
 	"errors"
 	"net"
 	"os"
+	"strconv"
 	"time"
 
 	"valkey/frontend/outlook"
 	"valkey/frontend/resp"
+	"valkey/internal/names"
 	"valkey/internal/sockets"
 )
 
@@ -42,17 +44,18 @@ func (l *Links) Rehearse(t Target, opening, queued [][]string) {
 // converse runs the temporary connection of [Links.Rehearse]. It returns the replies that arrived, and an error if any
 // are missing.
 func (d Dialer) converse(ctx context.Context, t Target, opening, queued [][]string) (answers []Answer, err error) {
-	secured := d.TLS
-	d.TLS = nil
-	open, err := sockets.DialBriefly(ctx, t.Host, func(ctx context.Context, ip string) (net.Conn, error) {
-		return d.Dial(ctx, ip, t.Port, false)
-	})
+	byName := names.Dialer{Book: d.Names, Connect: sockets.Briefly(d.connect), TLS: d.TLS}
+	address := net.JoinHostPort(t.Host, strconv.Itoa(t.Port))
+	dialing, cancel := context.WithTimeout(ctx, sockets.BriefDialMax)
+	defer cancel()
+	open, err := byName.Dial(dialing, address)
 	if err != nil {
 		return nil, err
 	}
+	byName.Learn(address)
 	_ = open.SetDeadline(time.Now().Add(dialogueMax)) // This fails only on a closed connection.
-	if secured != nil {
-		open = tls.Client(open, secured)
+	if d.TLS != nil {
+		open = tls.Client(open, d.TLS)
 	}
 	defer open.Close()
 	defer context.AfterFunc(ctx, func() { _ = open.Close() })() // Closing interrupts a blocked read.

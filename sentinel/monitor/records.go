@@ -166,6 +166,7 @@ func (w *watch) primaryRecord() []Field {
 	r.addControl(w.control())
 	w.addSet(r)
 	w.addShard(r)
+	r.optional("named-servers", w.namedServers())
 	warnings := append(w.diagnosis.mistakes(), w.outsiders.Rival())
 	for _, s := range replicas {
 		warnings = append(warnings, s.Troubles[observe.Ordering].About(f.Shown(s.Addr).String()))

@@ -10,6 +10,7 @@ import (
 	"valkey/frontend/outlook"
 	"valkey/frontend/resp"
 	"valkey/frontend/shell"
+	"valkey/internal/names"
 	"valkey/internal/sockets"
 )
 
@@ -23,19 +24,23 @@ const (
 var errSilence = errors.New(outlook.Silence)
 
 // Probe connects and logs in as a replica would, and asks whether PSYNC would be accepted. It returns the run id of the
-// server that has answered, or outlook.Unchecked if that server does not understand the question.
-func (a Access) Probe(ctx context.Context) (runID string, err error) {
-	host, port, _ := net.SplitHostPort(a.Address)
+// server that has answered, or outlook.Unchecked if that server does not understand the question. It also
+// enters the server in book, for the failover that may follow.
+func (a Access) Probe(ctx context.Context, book *names.Book) (runID string, err error) {
+	host, _, _ := net.SplitHostPort(a.Address)
 	if host == "" {
 		return "", errNoAddress
 	}
-	conn, err := sockets.DialBriefly(ctx, host, func(ctx context.Context, ip string) (net.Conn, error) {
-		return shell.Dial(ctx, net.JoinHostPort(ip, port), a.Source, nil)
-	})
+	byName := shell.ByName(book, a.Source, a.TLS)
+	byName.Connect = sockets.Briefly(byName.Connect)
+	dialing, stop := context.WithTimeout(ctx, sockets.BriefDialMax)
+	defer stop()
+	conn, err := byName.Dial(dialing, a.Address)
 	if err != nil {
 		return "", err
 	}
 	defer conn.Close()
+	byName.Learn(a.Address)
 	ctx, cancel := context.WithTimeout(ctx, dialogueMax)
 	defer cancel()
 	runID, err = a.askAsReplica(ctx, conn)

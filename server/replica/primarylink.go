@@ -218,10 +218,10 @@ func (f *primaryLink) dial() (*link.Link, error) {
 	}
 	// Matched by Valkey's tests: the whole text.
 	r.Log.Info().Msg("Connecting to PRIMARY " + f.name())
+	byName := shell.ByName(r.Names, source, secured)
+	address := net.JoinHostPort(f.address.Host, strconv.FormatInt(f.address.Port, 10))
 	return link.Dial(f.ctx, link.Options{
-		Dial: func(ctx context.Context) (net.Conn, error) {
-			return shell.Dial(ctx, net.JoinHostPort(f.address.Host, strconv.FormatInt(f.address.Port, 10)), source, nil)
-		},
+		Dial:    func(ctx context.Context) (net.Conn, error) { return byName.Dial(ctx, address) },
 		Secure:  func(ctx context.Context, c net.Conn) (net.Conn, error) { return shell.Secure(ctx, c, secured) },
 		Note:    func(text string) { r.Log.Line(session.LogNotice, text) },
 		Durable: f.durable,

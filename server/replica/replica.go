@@ -12,6 +12,7 @@ import (
 	"valkey/frontend/shell"
 	"valkey/frontend/syncset"
 	"valkey/internal/clock"
+	"valkey/internal/names"
 	"valkey/server/engine"
 	"valkey/server/engine/state"
 	"valkey/server/persist"
@@ -33,6 +34,8 @@ type Options struct {
 
 	// Certificates returns the TLS configuration for connections to primaries, or nil for plain TCP.
 	Certificates func() *tls.Config
+	// Names has the last known addresses of possible primaries.
+	Names *names.Book
 	// DropReplicas disconnects this server's replicas. It is called when the replication id changes.
 	DropReplicas func()
 	// Pause lets a test stop the process in a dual-channel sync, just before the stream is requested.

@@ -3,6 +3,7 @@ package clients
 import (
 	"valkey/frontend/command"
 	"valkey/frontend/session"
+	"valkey/internal/identity"
 )
 
 // Quit is the command QUIT.
@@ -19,7 +20,11 @@ var Quit = session.Command{
 }
 
 func quit(c *session.Call) error {
-	c.Reply.OK()
+	if identity.IsQuestion(c.Argv) {
+		c.Reply.Simple(identity.Answer(c.Front.Host.Facts().Secret, c.Argv))
+	} else {
+		c.Reply.OK()
+	}
 	c.Client.CloseAfter = true
 	return nil
 }

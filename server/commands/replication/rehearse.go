@@ -8,6 +8,7 @@ import (
 	"valkey/frontend/acl"
 	"valkey/frontend/outlook"
 	"valkey/frontend/session"
+	"valkey/internal/names"
 	"valkey/server/engine"
 	"valkey/server/peer"
 )
@@ -21,6 +22,8 @@ const rehearsalsMax = 32
 type Rehearsals struct {
 	// ProbeDisks is called when a rehearsal begins, and must not block.
 	ProbeDisks func()
+	// Names learns the addresses of the servers that are tested.
+	Names *names.Book
 
 	open []*rehearsal
 }
@@ -52,7 +55,7 @@ func rehearse(c *engine.Call, word string) error {
 		}
 		all.ProbeDisks()
 		i = len(all.open)
-		all.open = append(all.open, beginRehearsal(c, word, addresses))
+		all.open = append(all.open, all.begin(c, word, addresses))
 	}
 	if all.open[i].reply(c) {
 		all.end(i)
@@ -65,9 +68,9 @@ func (all *Rehearsals) end(i int) {
 	all.open = slices.Delete(all.open, i, i+1)
 }
 
-// beginRehearsal starts a test connection to each address, with the settings that this server would use to connect to a
+// begin starts a test connection to each address, with the settings that this server would use to connect to a
 // primary.
-func beginRehearsal(c *engine.Call, word string, addresses []string) *rehearsal {
+func (all *Rehearsals) begin(c *engine.Call, word string, addresses []string) *rehearsal {
 	access := peer.Access{Source: c.Config.BindSourceAddr, User: c.Config.Primaryuser, Password: c.Config.Primaryauth}
 	if c.Config.TlsReplication {
 		access.TLS = c.Server.Workers.NodeTLS()
@@ -79,7 +82,7 @@ func beginRehearsal(c *engine.Call, word string, addresses []string) *rehearsal 
 		to.Address = address
 		c.Server.Workers.Go(func(server context.Context) {
 			defer context.AfterFunc(server, stop)()
-			result, err := to.Probe(wanted)
+			result, err := to.Probe(wanted, all.Names)
 			if err != nil {
 				result = "-" + err.Error()
 			}
