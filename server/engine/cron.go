@@ -91,6 +91,9 @@ func (e *Engine) After() (nextMs clock.Instant, more bool) {
 	e.Front.GuardMemory()
 	e.Waiting.FreeArguments()
 	more = e.Vacator.Step() || more
+	if !e.Busy() { // A resumed command may have yielded.
+		e.activity.endTurn()
+	}
 	return nextMs, more || e.Evictor.Running()
 }
 

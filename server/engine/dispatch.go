@@ -46,7 +46,11 @@ func (e *Engine) dispatch(p *Prepared) {
 	if cl.CrashProtected() && !c.flags.Has(command.Fast) {
 		cl.Kept.Protection.Begins()
 	}
-	switch v := e.admit(c, originOf(cl)); {
+	v := e.admit(c, originOf(cl))
+	if c.isWatched() && v.action == proceed && !e.Busy() {
+		e.activity.begin(c)
+	}
+	switch {
 	case v.action != proceed:
 		e.turnAway(c, v)
 	case c.Queueing():
@@ -192,6 +196,7 @@ func (e *Engine) finish(c *Call, mark int) {
 	if cl.Replica != nil {
 		e.closeIfReplied(cl, mark)
 	}
+	e.activity.endCall(cl)
 	if cl.CrashProtected() && !e.suspended.finishing {
 		cl.Kept.Protection.Finished()
 	}

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"valkey/configs"
@@ -35,6 +36,10 @@ type Engine struct {
 	prefetch     prefetcher
 	demand       estimator
 	spareLoans   []*loan
+
+	activity Activity
+	// activities is nil until there is a Reader.
+	activities atomic.Pointer[[]*Activity]
 
 	// fromPrimary has the full names of the commands that AcceptFromPrimary has allowed in the primary's stream.
 	fromPrimary []string

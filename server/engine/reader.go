@@ -25,6 +25,7 @@ type Reader struct {
 	call     Call
 	prefetch prefetcher
 	sampler  hotkeys.Sampler
+	activity Activity
 	// random is the state of the generator that decides whether an LFU counter grows.
 	random uint64
 	// version is the store's version at Enter. Only builds with the tag invariants set it.
@@ -50,6 +51,7 @@ func (e *Engine) NewReader(seed uint64, monotonic func() int64) *Reader {
 	r.sampler = hotkeys.NewSampler(^seed)
 	r.metrics = e.Metrics.NewLane(&r.lane.Front)
 	r.call = Call{Config: e.Config, Store: e.Store, Stats: &r.lane.Stats, Server: &e.Parts, reader: r}
+	e.addActivity(&r.activity)
 	return r
 }
 
@@ -79,6 +81,7 @@ func (r *Reader) Leave(loop, commands int) (afterDue bool) {
 	if invariant.Enabled {
 		invariant.Check(r.version == r.engine.Store.Version(), "engine: the store was written under the shared lock")
 	}
+	r.activity.endTurn()
 	return r.lane.Unlock(loop, commands)
 }
 
@@ -108,7 +111,11 @@ func (r *Reader) Execute(p *Prepared) (done bool) {
 	before := c.Reply.Len()
 	c.StartNs = r.lane.LastNs
 	r.lane.Advance(c.StartNs)
+	if c.isWatched() {
+		r.activity.begin(c)
+	}
 	done = r.attempt(c)
+	r.activity.endCall(cl)
 	if len(r.sampled) > 0 {
 		r.endSamples(done)
 	}

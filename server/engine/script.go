@@ -11,6 +11,8 @@ import (
 type Scripts interface {
 	// Flags returns the flags of the script that a call names, which replace those of the command.
 	Flags(c *Call) command.Flag
+	// SHA returns the name under which EVALSHA knows a script.
+	SHA(text []byte) string
 	// Stop ends the script that has yielded, as SCRIPT KILL does, or returns why it cannot be ended.
 	Stop() error
 	// Usage returns the memory and the counts of scripts and functions, for INFO.

@@ -107,6 +107,15 @@ func (s *Scripts) Flags(c *engine.Call) command.Flag {
 	return declared
 }
 
+// SHA implements engine.Scripts.
+func (s *Scripts) SHA(text []byte) string {
+	sc, name := s.cache.findText(text)
+	if sc != nil {
+		return sc.sha
+	}
+	return string(name[:])
+}
+
 // Usage implements engine.Scripts.
 func (s *Scripts) Usage() engine.ScriptUsage {
 	return engine.ScriptUsage{
