@@ -14,10 +14,20 @@ type Hog struct {
 	Request uint64
 	// Onward means that no single request is to blame, but the pipeline from Request on.
 	Onward bool
+
+	// Call is set apart from the other fields, for any client. Releases up to 0.7.0 must not be sent one.
+	Call SlowCall
 }
 
 // String returns one word, or "" for the zero Hog.
 func (h Hog) String() string {
+	if call := h.Call.String(); call != "" {
+		return h.position() + "#" + call
+	}
+	return h.position()
+}
+
+func (h Hog) position() string {
 	if h.Request == 0 {
 		return h.Session
 	}
@@ -28,13 +38,14 @@ func (h Hog) String() string {
 	return text
 }
 
-// ParseHog reads what [Hog.String] writes. If the request is malformed, it returns only the session.
+// ParseHog reads what [Hog.String] writes. If the request is malformed, it is left out.
 func ParseHog(text string) Hog {
+	text, call, _ := strings.Cut(text, "#")
 	session, request, _ := strings.Cut(text, "@")
 	request, onward := strings.CutSuffix(request, "+")
 	end, err := strconv.ParseUint(request, 10, 63)
 	if err != nil || end == 0 {
-		return Hog{Session: session}
+		return Hog{Session: session, Call: ParseSlowCall(call)}
 	}
-	return Hog{Session: session, Request: end, Onward: onward}
+	return Hog{Session: session, Request: end, Onward: onward, Call: ParseSlowCall(call)}
 }

@@ -64,6 +64,8 @@ type Replica struct {
 	ShortLeases bool
 	// WatchesStream says that it understands one that tells how long the primary has waited for its acknowledgement.
 	WatchesStream bool
+	// TakesSlowCalls says that it understands one with a keep.SlowCall.
+	TakesSlowCalls bool
 	// Bus is where a node of a strict cluster listens for other nodes. It is zero for any other replica.
 	Bus BusAddress
 

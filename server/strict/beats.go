@@ -10,6 +10,7 @@ import (
 	"valkey/frontend/netloop"
 	"valkey/frontend/session"
 	"valkey/frontend/syncset"
+	"valkey/server/engine"
 	"valkey/server/repl/link"
 	"valkey/server/strict/core"
 )
@@ -22,6 +23,7 @@ type beats struct {
 	// hint and silence are copies of core.Server.Hint and Silence, for the goroutines that send and answer heartbeats.
 	hint, silence atomic.Int64
 	running       func() Running
+	activities    func() []*engine.Activity
 	senders       []*sender
 }
 
@@ -45,6 +47,9 @@ type sender struct {
 	// answered is the latest heartbeat by which the replica has granted a lease, or nil if it has granted none.
 	answered atomic.Pointer[grant]
 	ended    atomic.Bool
+
+	// takesSlowCalls is true if the replica understands heartbeats with a keep.SlowCall.
+	takesSlowCalls bool
 }
 
 // grant is a heartbeat that a replica has answered: when it was sent (by sinceBoot), and the lease length that it asked
@@ -60,6 +65,7 @@ func (m *Mode) SendBeats(cl *session.Client, run string) bool {
 	s := &sender{run: run}
 	if r := cl.Replica; r != nil {
 		s.takesLength, s.takesDebt = r.ShortLeases, r.WatchesStream
+		s.takesSlowCalls = r.TakesSlowCalls
 	}
 	conn.Detach(func(conn net.Conn) {
 		m.Engine.Workers.Go(func(ctx context.Context) {
@@ -94,13 +100,18 @@ func (s *sender) send(ctx context.Context, conn link.BeatConn, b *beats) {
 	defer s.ended.Store(true)
 	var pace core.Pace
 	var watch hogWatch
+	var calls slowCallWatch
 	for {
 		sent := sinceBoot()
 		beat := link.Beat{News: b.news.Load(), Lease: syncset.Lease}
 		if s.takesLength {
 			beat.Lease = pace.Length(time.Duration(b.hint.Load()), time.Duration(b.silence.Load()))
 			watch.look(b.running(), core.BeatPeriod(beat.Lease))
-			beat.Hog = watch.hog(s.takesDebt).String()
+			hog := watch.hog(s.takesDebt)
+			if s.takesSlowCalls {
+				hog.Call = calls.look(runningIn(b.activities()), core.BeatPeriod(beat.Lease))
+			}
+			beat.Hog = hog.String()
 		}
 		if s.takesDebt {
 			beat.Owed, beat.Acked = time.Duration(s.owed.Load()), s.acked.Load()

@@ -86,6 +86,7 @@ func (m *Mode) Open(o Options) error {
 	m.Options = o
 	m.history = o.Engine.History
 	m.beats.running = o.Running
+	m.beats.activities = o.Engine.Activities
 	m.barrier = barrier.Attach(o.Engine)
 	m.history.SetHolder(repl.Holder{Run: o.RunID, Data: repl.NewID()})
 	m.rules = core.New(core.Identity(m.history.Holder()), 0)

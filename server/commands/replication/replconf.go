@@ -191,6 +191,8 @@ func capability(c *engine.Call, r *session.Replica, word []byte) {
 		r.TakesStale = true
 	case "short-leases":
 		r.ShortLeases = true
+	case "slow-calls":
+		r.TakesSlowCalls = true
 	case "stream-watch":
 		r.WatchesStream = true
 	case "receipts":

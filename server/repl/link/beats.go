@@ -24,7 +24,8 @@ import (
 // The answer grants the primary a lease of full length. If the replica has first sent REPLCONF CAPA short-leases, a
 // beat may instead be a simple string with the number and a lease length in milliseconds, and the answer then grants
 // that length. An optional third word names the kept session whose command has been blocking the primary. After CAPA
-// stream-watch, the string may end with ";<offset> <milliseconds>": [Beat.Acked] and [Beat.Owed].
+// stream-watch, the string may end with ";<offset> <milliseconds>": [Beat.Acked] and [Beat.Owed]. After CAPA
+// slow-calls, the third word may also have the fingerprint of that command, whoever has sent it.
 
 // Beat is one heartbeat from a strict primary to a replica.
 type Beat struct {
@@ -146,7 +147,8 @@ func (l *Link) AnswerBeats(ctx context.Context, run, history string, heard func(
 			return err
 		}
 	}
-	if err := c.request(command(nil, "REPLCONF", "CAPA", "short-leases", "CAPA", "stream-watch")); err != nil {
+	capabilities := command(nil, "REPLCONF", "CAPA", "short-leases", "CAPA", "stream-watch", "CAPA", "slow-calls")
+	if err := c.request(capabilities); err != nil {
 		return err
 	}
 	if err := c.request(command(nil, "REPLCONF", "BEATS", run, "HISTORY", history)); err != nil {
