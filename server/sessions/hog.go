@@ -33,6 +33,7 @@ func (c *Protector) noteHog(h keep.Hog) {
 		c.message.Condemn(receipts.Key(key), c.Engine.History.Offset())
 		return
 	}
+	h.Call = keep.SlowCall{} // Replicas of any release get the rest.
 	c.hog.Hog = h
 }
 
@@ -53,7 +54,7 @@ func (c *Protector) blame(r *recovery, cl *session.Client) {
 	c.Engine.States.Set(h.refusing, true)
 }
 
-// followHog disarms refuseHog once it has nothing left to refuse, since reads cannot run in parallel meanwhile.
+// followHog disarms refuseTooSlow once the hog is answered, since reads cannot run in parallel meanwhile.
 func (c *Protector) followHog() {
 	if cl := c.hog.client; cl != nil && (cl.CloseASAP || cl.Kept == nil || cl.Kept.RequestEnd >= cl.Kept.HogLast) {
 		c.hog.client = nil
@@ -61,12 +62,17 @@ func (c *Protector) followHog() {
 	}
 }
 
-// refuseHog is the admission check that answers a hog. A transaction is refused as a whole, at its EXEC.
-func refuseHog(c *engine.Call) engine.Verdict {
+// refuseTooSlow is the admission check that answers a hog or a repeated slow call. A transaction is refused as a whole,
+// at its EXEC.
+func (c *Protector) refuseTooSlow(call *engine.Call) engine.Verdict {
+	if isHog(call) || c.slowCalls.refuses(call) {
+		return engine.Refuse(errTooSlow)
+	}
+	return engine.Proceed()
+}
+
+func isHog(c *engine.Call) bool {
 	kept := c.Client.Kept
 	isBlamed := kept != nil && kept.RequestEnd >= max(kept.HogFirst, 1) && kept.RequestEnd <= kept.HogLast
-	if !isBlamed || c.Queueing() || c.Cmd.Flags.Has(command.Fast) {
-		return engine.Proceed()
-	}
-	return engine.Refuse(errTooSlow)
+	return isBlamed && !c.Queueing() && !c.Cmd.Flags.Has(command.Fast)
 }

@@ -72,7 +72,8 @@ func (k *Keeper) Open(o Options) {
 		Name: "kept session", Stage: engine.StageRouting, When: k.failingOver, Client: awaitHandOver,
 	})
 	e.AddCheck(engine.Check{
-		Name: "too slow", Stage: engine.StageRouting, When: k.Protector.hog.refusing, Client: refuseHog,
+		Name: "too slow", Stage: engine.StageRouting, When: k.Protector.hog.refusing | k.Protector.slowCalls.refusing,
+		Client: k.Protector.refuseTooSlow,
 	})
 }
 
@@ -89,6 +90,7 @@ func (k *Keeper) Promoted(hog keep.Hog) {
 		k.engine.Front.PubSub.Journal, k.journalEndMs = new(session.Journal), k.engine.Now()+journalMs
 	}
 	k.expected = false
+	k.Protector.noteSlowCall(hog.Call)
 	k.Protector.promoted()
 	k.Protector.noteHog(hog)
 }
@@ -106,6 +108,7 @@ func (k *Keeper) Step(nowMs clock.Instant) (nextMs clock.Instant) {
 		subs.Journal = nil
 	}
 	nextMs = waiting.Earlier(k.Protector.step(nowMs), k.refuseSilentGuests(nowMs))
+	nextMs = waiting.Earlier(nextMs, k.Protector.expireSlowCalls(nowMs, k.isReplica()))
 	return waiting.Earlier(nextMs, k.wakeParked(nowMs))
 }
 

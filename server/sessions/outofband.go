@@ -22,6 +22,8 @@ var (
 	// typeCoverage is the type byte for a [coverage]. If there is one, it precedes a link's first copy of the receipts.
 	typeCoverage = []byte("C")
 	typeLocal    = []byte("M") // typeLocal is the type byte for messages of the [localLog].
+	// typeSlowCalls is the type byte for the list of slowCalls.
+	typeSlowCalls = []byte("W")
 )
 
 var wordsProbe = [][]byte{[]byte("PING")}
@@ -81,11 +83,12 @@ func (c *Protector) Opening(offset int64) (wire [][]byte) {
 }
 
 // opening returns the messages that a replica needs before any other: a copy of the receipts (records of which session
-// requests have run), the cached scripts and the last hog. Each message is a list of byte slices.
+// requests have run), the cached scripts, the last hog and the slow calls. Each message is a list of byte slices.
 func (c *Protector) opening() [][][]byte {
 	scripts := resp.AppendCommand(nil, c.Engine.Scripts().Export(scriptBytesMax)...)
 	hog := []byte(c.hog.String())
-	return append(inPieces(c.table.Copy()...), [][]byte{typeScripts, scripts}, [][]byte{typeHog, hog})
+	return append(inPieces(c.table.Copy()...), [][]byte{typeScripts, scripts}, [][]byte{typeHog, hog},
+		[][]byte{typeSlowCalls, c.slowCalls.encode()})
 }
 
 // sendScripts passes a change of the script cache on to the replicas. For a SCRIPT LOAD from a crash-protected session,
@@ -140,6 +143,8 @@ func (c *Protector) TakeOutOfBand(message []byte) {
 		c.takePiece(body)
 	case typeHog[0]:
 		c.hog.Hog = keep.ParseHog(string(body))
+	case typeSlowCalls[0]:
+		c.slowCalls.decode(body)
 	case typeScripts[0]:
 		words, _, _ := new(resp.Parser).Next(append([]byte(nil), body...), nil, &resp.Limits{BulkMax: len(body)})
 		c.scripts = append(c.scripts, words...) // A malformed message yields no words.

@@ -63,7 +63,8 @@ type Protector struct {
 	outage      outage
 	running     running
 
-	hog hog
+	hog       hog
+	slowCalls slowCalls
 
 	// leftAt is the replication offset at which the server was demoted, until it has told its replicas to drop their
 	// records of which session requests have run. Otherwise it is 0.
@@ -92,6 +93,7 @@ func (c *Protector) open(o Options) {
 	*c = Protector{Options: o, leading: o.Engine.States.New(), protections: map[receipts.Key]*protection{}}
 	c.relay.all, c.audience.all = c, c
 	c.hog.refusing = o.Engine.States.New()
+	c.slowCalls.refusing = o.Engine.States.New()
 	o.Engine.Observers.Add(observe.Observer{When: c.leading | state.Replica, Disconnected: c.disconnected})
 }
 
