@@ -28,6 +28,7 @@ type Book struct {
 type entry struct {
 	// latest is the lookup that began last, and answered the last to begin among those that have an answer.
 	latest, answered *lookup
+	answeredAt       time.Time
 	// known is nil, or at one of the addresses of answered.
 	known *process
 	// isMember is set by Dialer.Learn. No other peer is asked for its identity.
@@ -140,7 +141,7 @@ func (b *Book) finish(l *lookup) (learns bool) {
 		return false
 	}
 	if e.answered == nil || !l.began.Before(e.answered.began) {
-		e.answered = l
+		e.answered, e.answeredAt = l, time.Now()
 	}
 	hasMoved := e.known != nil && !slices.Contains(e.answered.addresses, e.known.address)
 	if hasMoved {
@@ -161,6 +162,17 @@ func (b *Book) lastKnown(e *entry) *process {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return e.known
+}
+
+// slowAnswer returns a lookup that has just been answered, after it had ceased to be shared, or nil. Without it, dials
+// that give up sooner than the name server answers would never succeed.
+func (b *Book) slowAnswer(e *entry) *lookup {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if time.Since(e.answeredAt) >= sharedFor || e.answeredAt.Sub(e.answered.began) < sharedFor {
+		return nil
+	}
+	return e.answered
 }
 
 func (b *Book) warn(address string) {

@@ -68,6 +68,9 @@ func (d Dialer) Dial(ctx context.Context, address string) (net.Conn, error) {
 				return nil, err
 			}
 		}
+		if earlier := d.Book.slowAnswer(l.entry); earlier != nil && !l.hasAnswer() {
+			l = earlier
+		}
 		if l.isDone() {
 			break
 		}

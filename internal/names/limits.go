@@ -13,7 +13,7 @@ const (
 	// questionMax limits the connection on which a process is asked for its identity.
 	questionMax = 5 * time.Second
 	// retryAfter is the pause between two tries of the last known address.
-	retryAfter = 250 * time.Millisecond
+	retryAfter = 100 * time.Millisecond
 	// nextAddressAfter is the head start of each of a name's addresses over the next, as in package net.
 	nextAddressAfter = 300 * time.Millisecond
 	// warnEvery is the least time between two calls of Book.Warn.

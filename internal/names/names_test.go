@@ -179,6 +179,25 @@ func TestEqualRepliesOfStockServersProveNothing(t *testing.T) {
 	})
 }
 
+func TestBriefDialsGetASlowAnswer(t *testing.T) {
+	const slow = 5 * time.Second
+	for _, pause := range []time.Duration{0, 300 * time.Millisecond, 800 * time.Millisecond} {
+		inWorld(t, stock, func(w *world) {
+			w.set(leadsTo(slow, oldIP), stock)
+			for began := time.Now(); time.Since(began) <= slow+pause; <-time.After(pause) {
+				ctx, cancel := context.WithTimeout(w.t.Context(), time.Second)
+				conn, err := w.Dial(ctx, member)
+				cancel()
+				if err == nil {
+					_ = conn.Close()
+					return
+				}
+			}
+			w.t.Errorf("no connection with pauses of %v", pause)
+		})
+	}
+}
+
 func TestRemovedRecordStaysRemoved(t *testing.T) {
 	inWorld(t, "old", func(w *world) {
 		w.set(record{err: errNotFound}, "old")
