@@ -8,4 +8,4 @@ const (
 	errMisled   = resp.Error("READONLY This server is not the primary. To read it as a replica, send READONLY first")
 )
 
-const errReplicasDisks = resp.Error("NOSYNCREPLICAS Too few replicas in the set of this server can write to their disks")
+const errReplicasDisks = resp.Error("NOSYNCREPLICAS Too few replicas in the set of this server have working disks")
