@@ -35,6 +35,7 @@ func (p *pulse) setRunning(on bool, w *workers) {
 	var running context.Context
 	running, p.stop = context.WithCancel(context.Background())
 	w.Go(func(server context.Context) {
+		defer p.starved.Store(0)
 		var s starvation
 		for running.Err() == nil && server.Err() == nil {
 			began, used := time.Now(), cpuTime()
@@ -45,6 +46,8 @@ func (p *pulse) setRunning(on bool, w *workers) {
 }
 
 func (p *pulse) starvedFor() time.Duration { return time.Duration(p.starved.Load()) }
+
+func (p *pulse) isStarved() bool { return p.starvedFor() > 0 }
 
 // cpuTime returns how long the process has run.
 func cpuTime() time.Duration {

@@ -24,6 +24,7 @@ type beats struct {
 	hint, silence atomic.Int64
 	running       func() Running
 	activities    func() []*engine.Activity
+	isStarved     func() bool
 	senders       []*sender
 }
 
@@ -104,6 +105,9 @@ func (s *sender) send(ctx context.Context, conn link.BeatConn, b *beats) {
 	for {
 		sent := sinceBoot()
 		beat := link.Beat{News: b.news.Load(), Lease: syncset.Lease}
+		if b.isStarved() { // Any command takes long then, so none is to blame.
+			watch, calls = hogWatch{}, slowCallWatch{}
+		}
 		if s.takesLength {
 			beat.Lease = pace.Length(time.Duration(b.hint.Load()), time.Duration(b.silence.Load()))
 			watch.look(b.running(), core.BeatPeriod(beat.Lease))

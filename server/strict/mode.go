@@ -42,6 +42,8 @@ type Options struct {
 	Reconfigured func()
 	// Running returns the front port session whose command is being executed. It needs no lock.
 	Running func() Running
+	// IsStarved reports whether the process gets almost no CPU time. It needs no lock.
+	IsStarved func() bool
 }
 
 // Mode is strict mode in one server, whether it is on or off. Callers of its methods must hold the engine lock.
@@ -85,7 +87,7 @@ type Mode struct {
 func (m *Mode) Open(o Options) error {
 	m.Options = o
 	m.history = o.Engine.History
-	m.beats.running = o.Running
+	m.beats.running, m.beats.isStarved = o.Running, o.IsStarved
 	m.beats.activities = o.Engine.Activities
 	m.barrier = barrier.Attach(o.Engine)
 	m.history.SetHolder(repl.Holder{Run: o.RunID, Data: repl.NewID()})
