@@ -71,21 +71,21 @@ func (l *Lists) apply(log ChangeLog, position uint64) bool {
 	if restarts := len(log.Changes) > 0 && log.Changes[0] == changeClear; log.From != position && !restarts {
 		return false
 	}
-	f := fields{rest: log.Changes}
-	for len(f.rest) > 0 {
-		change := f.number()
+	f := Fields{Rest: log.Changes}
+	for len(f.Rest) > 0 {
+		change := f.Number()
 		switch list := change & listMask; {
 		case change == changeClear:
 			*l = Lists{}
 		case list >= uint64(len(l)):
 			return false
 		case change-list == changeAdd:
-			l[list] = append(l[list], string(f.text()))
-		case change-list != changeRemove || !l.remove(list, f.number()):
+			l[list] = append(l[list], string(f.Text()))
+		case change-list != changeRemove || !l.remove(list, f.Number()):
 			return false
 		}
 	}
-	return !f.failed
+	return !f.Failed
 }
 
 func (l *Lists) remove(list, index uint64) bool {

@@ -46,23 +46,23 @@ func ParseDelta(state []byte) (d Delta, ok bool) {
 	if !isDelta(state) {
 		return d, false
 	}
-	f := fields{rest: state[1:]}
-	d.Outline.Requests = bytes.Clone(f.text())
+	f := Fields{Rest: state[1:]}
+	d.Outline.Requests = bytes.Clone(f.Text())
 	const lists = uint64(len(Lists{}))
-	gaps := f.number()
+	gaps := f.Number()
 	if gaps > lists {
 		return d, false
 	}
 	var previous uint64
 	for range gaps {
-		at, list := f.number(), f.number()
+		at, list := f.Number(), f.Number()
 		if at < previous || at > uint64(len(d.Outline.Requests)) || list >= lists {
 			return d, false
 		}
-		d.Outline.Gaps = append(d.Outline.Gaps, Gap{At: int(at), List: int(list), Command: string(f.text())})
+		d.Outline.Gaps = append(d.Outline.Gaps, Gap{At: int(at), List: int(list), Command: string(f.Text())})
 		previous = at
 	}
-	d.Log.From = f.number()
-	d.Log.Changes = f.rest
-	return d, !f.failed && d.Log.End() >= d.Log.From
+	d.Log.From = f.Number()
+	d.Log.Changes = f.Rest
+	return d, !f.Failed && d.Log.End() >= d.Log.From
 }

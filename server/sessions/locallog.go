@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"math"
 
+	"valkey/frontend/keep"
 	"valkey/frontend/session"
 	"valkey/server/engine"
 )
@@ -72,12 +73,12 @@ func appendCoverage(b []byte, c coverage) []byte {
 
 // takeCoverage applies the body of a typeCoverage message. A malformed one stops the log.
 func (l *localLog) takeCoverage(e *engine.Engine, body []byte) {
-	f := fields{rest: body}
-	primary := coverage{sources: session.Sources(f.number(math.MaxUint16))}
+	f := keep.Fields{Rest: body}
+	primary := coverage{sources: session.Sources(f.UpTo(math.MaxUint16))}
 	for bit := range primary.since {
-		primary.since[bit] = f.number(offsetMax)
+		primary.since[bit] = f.Offset()
 	}
-	if f.failed {
+	if f.Failed {
 		primary.sources = 0
 	}
 	own := l.coverage
@@ -96,44 +97,15 @@ func appendLocal(b []byte, m message) []byte {
 
 // takeMessages applies the body of a typeLocal message. A malformed one stops the log.
 func (l *localLog) takeMessages(body []byte) {
-	for f := (fields{rest: body}); len(f.rest) > 0 && l.coverage.sources != 0; {
+	for f := (keep.Fields{Rest: body}); len(f.Rest) > 0 && l.coverage.sources != 0; {
 		m := message{
-			offset: f.number(offsetMax), ahead: int32(f.number(math.MaxInt32)),
-			kind: session.Kind(f.number(int64(session.Shard))), channel: f.text(), payload: f.text(),
+			offset: f.Offset(), ahead: int32(f.UpTo(math.MaxInt32)),
+			kind: session.Kind(f.UpTo(int64(session.Shard))), channel: f.Text(), payload: f.Text(),
 		}
-		if f.failed || m.kind == session.Pattern {
+		if f.Failed || m.kind == session.Pattern {
 			*l = localLog{}
 			return
 		}
 		l.add(m)
 	}
-}
-
-// offsetMax keeps a forged offset from overflowing.
-const offsetMax = 1 << 62
-
-// fields reads the body of an out-of-band message. After a failure it yields only zeros.
-type fields struct {
-	rest   []byte
-	failed bool
-}
-
-func (f *fields) number(limit int64) int64 {
-	value, size := binary.Uvarint(f.rest)
-	if size <= 0 || value > uint64(limit) {
-		*f = fields{failed: true}
-		return 0
-	}
-	f.rest = f.rest[size:]
-	return int64(value)
-}
-
-func (f *fields) text() (text []byte) {
-	length := int(f.number(math.MaxInt32))
-	if length > len(f.rest) {
-		*f = fields{failed: true}
-		return nil
-	}
-	text, f.rest = f.rest[:length], f.rest[length:]
-	return text
 }

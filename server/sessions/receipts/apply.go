@@ -1,34 +1,38 @@
 package receipts
 
-import "bytes"
+import (
+	"bytes"
+
+	"valkey/frontend/keep"
+)
 
 // Apply applies a primary's next message to the table. nowMs is a time of the monotonic clock. A malformed message
 // resets the table.
 func (t *Table) Apply(message []byte, nowMs int64) error {
-	return t.apply(applier{fields: fields{rest: message}, nowMs: nowMs})
+	return t.apply(applier{Fields: keep.Fields{Rest: message}, nowMs: nowMs})
 }
 
 // ApplyOwn is like Apply for the primary's own message, but keeps long replies without copying them. The caller must
 // Reset m afterwards.
 func (t *Table) ApplyOwn(m *Message, nowMs int64) {
 	// The server's own message is well-formed.
-	_ = t.apply(applier{fields: fields{rest: m.bytes}, nowMs: nowMs, isLasting: m.IsLong()})
+	_ = t.apply(applier{Fields: keep.Fields{Rest: m.bytes}, nowMs: nowMs, isLasting: m.IsLong()})
 }
 
 // Adopt is like Apply, but keeps long replies without copying them, so message must never change afterwards.
 func (t *Table) Adopt(message []byte, nowMs int64) error {
-	return t.apply(applier{fields: fields{rest: message}, nowMs: nowMs, isLasting: true})
+	return t.apply(applier{Fields: keep.Fields{Rest: message}, nowMs: nowMs, isLasting: true})
 }
 
 func (t *Table) apply(a applier) error {
 	a.table = t
-	for len(a.rest) > 0 {
+	for len(a.Rest) > 0 {
 		a.entry()
 	}
-	if a.failed || !t.Active() {
+	if a.Failed || !t.Active() {
 		*t = Table{}
 	}
-	if a.failed {
+	if a.Failed {
 		return ErrMessage
 	}
 	return nil
@@ -36,7 +40,7 @@ func (t *Table) apply(a applier) error {
 
 // applier applies one [Message] to a [Table] of receipts, the records of which session requests have run.
 type applier struct {
-	fields
+	keep.Fields
 	table *Table
 	nowMs int64
 	// isLasting is true if the message's bytes never change, so that they can be stored without copying.
@@ -52,19 +56,19 @@ type applier struct {
 }
 
 func (a *applier) entry() {
-	switch t := a.table; a.take(1)[0] {
+	switch t := a.table; a.Take(1)[0] {
 	case entryCopy:
 		a.beginCopy()
 	case entryEnd:
 		*t, a.record = Table{}, nil
 	case entryCommitted:
-		t.committed = max(t.committed, a.offset())
+		t.committed = max(t.committed, a.Offset())
 	case entrySession:
-		copy(a.key[:], a.take(uint64(len(a.key))))
+		copy(a.key[:], a.Take(uint64(len(a.key))))
 		a.record, a.hasKey = t.records[a.key], true
 		a.hasState = false
 	case entryState:
-		a.state, a.hasState = bytes.Clone(a.text()), true
+		a.state, a.hasState = bytes.Clone(a.Text()), true
 	case entryReceipt:
 		a.receipt()
 	case entryExpire:
@@ -76,23 +80,23 @@ func (a *applier) entry() {
 		t.remove(a.key)
 		a.record = nil
 	default:
-		a.fail()
+		a.Fail()
 	}
 }
 
 func (a *applier) beginCopy() {
 	t := a.table
-	*t, a.record = Table{expired: a.offset()}, nil
-	for n := a.number(); n > 0 && !a.failed; n-- {
-		t.primaryTerms = append(t.primaryTerms, primaryTerm{id: a.number(), start: a.offset()})
+	*t, a.record = Table{expired: a.Offset()}, nil
+	for n := a.Number(); n > 0 && !a.Failed; n-- {
+		t.primaryTerms = append(t.primaryTerms, primaryTerm{id: a.Number(), start: a.Offset()})
 	}
 }
 
 func (a *applier) receipt() {
-	next := receipt{number: a.number(), end: a.offset(), taken: a.number(), output: a.number()}
-	confirmed, replies := a.number(), a.text()
+	next := receipt{number: a.Number(), end: a.Offset(), taken: a.Number(), output: a.Number()}
+	confirmed, replies := a.Number(), a.Text()
 	if !a.hasKey || uint64(len(replies)) > next.output {
-		a.fail()
+		a.Fail()
 		return
 	}
 	t, r := a.table, a.record

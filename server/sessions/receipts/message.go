@@ -122,35 +122,3 @@ func (m *Message) numbers(numbers ...uint64) {
 
 // ErrMessage says that a message cannot be read.
 var ErrMessage = errors.New("the primary has sent malformed receipts")
-
-// fields reads the fields of a message. After a failure it returns zeros.
-type fields struct {
-	rest   []byte
-	failed bool
-}
-
-func (f *fields) fail() { f.rest, f.failed = nil, true }
-
-func (f *fields) number() uint64 {
-	n, width := binary.Uvarint(f.rest)
-	if width <= 0 {
-		f.fail()
-		return 0
-	}
-	f.rest = f.rest[width:]
-	return n
-}
-
-func (f *fields) offset() int64 { return int64(f.number() & (1<<62 - 1)) }
-
-func (f *fields) take(n uint64) []byte {
-	if n > uint64(len(f.rest)) {
-		f.fail()
-		return nil
-	}
-	b := f.rest[:n]
-	f.rest = f.rest[n:]
-	return b
-}
-
-func (f *fields) text() []byte { return f.take(f.number()) }
