@@ -244,7 +244,9 @@ func (h *Host) find(name string) *Module {
 
 func (h *Host) setModules(modules []*Module) {
 	h.modules = modules
-	h.engine.Front.PubSub.HasModules = len(h.Loaded()) > 0
+	if !h.stopped { // Subscribers outlast a shutdown, and the successor has its modules.
+		h.engine.Front.PubSub.HasModules = len(h.Loaded()) > 0
+	}
 }
 
 // Loaded implements engine.Libraries.
