@@ -4,6 +4,7 @@ import (
 	"valkey/frontend/session"
 	"valkey/internal/clock"
 	"valkey/server/engine/change"
+	"valkey/server/sessions/receipts"
 )
 
 // audience is a primary's view of the crash-protected subscribers that may get local messages. It decides what the
@@ -20,6 +21,8 @@ type audience struct {
 	absentAt int64
 	// returnMs is when absent subscribers are given up, or 0 if there are none.
 	returnMs clock.Instant
+	// absent has their keys. The zero key stands for all subscribers of a former primary, and for any beyond absentMax.
+	absent map[receipts.Key]bool
 
 	// sources are the server's sources at the last review, and bytes is the size of the messages since then.
 	sources  session.Sources
@@ -30,6 +33,7 @@ type audience struct {
 const (
 	// returnWaitMs is how long a serving primary keeps all local messages for a subscriber that is absent.
 	returnWaitMs = 2 * generationMs
+	absentMax    = 1 << 14
 	// Quiet subscribers get new recovery points after so much time or traffic, well before a log drops their old ones.
 	reviewEveryMs    = generationMs / 3
 	reviewEveryBytes = generationBytes / 4
@@ -43,10 +47,24 @@ func (a *audience) noteMessages(offset int64, bytes int) {
 }
 
 // noteAbsence is called when a subscriber has lost its connection or its primary, and may recover here.
-func (a *audience) noteAbsence() {
+func (a *audience) noteAbsence(key receipts.Key) {
 	e := a.all.Engine
+	if !a.awaitsReturn() {
+		a.absent = map[receipts.Key]bool{}
+	} else if len(a.absent) >= absentMax {
+		key = receipts.Key{}
+	}
+	a.absent[key] = true
 	a.absentAt, a.returnMs = e.History.Offset(), e.Now()+returnWaitMs
 	a.latest = a.absentAt
+}
+
+// release stops waiting for a session that its front port has finished with, as it says just after a client has left.
+func (a *audience) release(key receipts.Key) {
+	delete(a.absent, key)
+	if len(a.absent) == 0 {
+		a.returnMs = 0
+	}
 }
 
 // inherit takes over the former primary's log. It gives up the sources that this server lacks, so their subscribers are
@@ -59,7 +77,7 @@ func (a *audience) inherit() {
 	next.sources &= c.Engine.Front.Sources()
 	c.local.setCoverage(c.Engine, next)
 	if next.sources != 0 {
-		a.noteAbsence()
+		a.noteAbsence(receipts.Key{})
 		// A replica that is linked already may lack earlier messages.
 		next.dropBefore(a.absentAt)
 		c.SendOutOfBand(typeCoverage, appendCoverage(nil, next))

@@ -293,6 +293,10 @@ func TestOnlyEventsWithAKeptSubscriberAreRelayed(t *testing.T) {
 	next := n.replica().promote(keep.Hog{})
 	next.play("SET unheard v")
 	next.listen("SUBSCRIBE __keyevent@0__:del")
+	gone := next.listen("SUBSCRIBE __keyevent@0__:expired")
+	gone.send("QUIT")
+	next.await("the session has ended", func() bool { return next.keeper.Protector.Status().Protected == 1 })
+	next.batch(func() { next.keeper.Protector.Release(gone.frames.Token) })
 	next.play("SET unheard v; SET wanted v; DEL wanted")
 	relays := func(n *node, key string) (does bool) {
 		hasKey := func(s sent) bool { return bytes.Contains(s.message, []byte(key)) }

@@ -308,7 +308,9 @@ func (c *Protector) prefersHandOver(cl *session.Client) bool {
 // Release is called when a front port (proxy) has finished with the session that token identifies, so that the records
 // of which of its requests have run can be dropped.
 func (c *Protector) Release(token keep.RecoveryToken) {
-	switch key := keyOf(token); {
+	key := keyOf(token)
+	c.audience.release(key)
+	switch {
 	case c.protections[key] != nil:
 		c.protections[key].isReleased = true
 	case c.isLeading() && c.table.Has(key):

@@ -75,7 +75,7 @@ func (e *exit) finish() {
 	if s.phase == live {
 		s.replies.deliverHeld(s.replies.held.Unread())
 		point := &s.frames.Progress
-		if point.Receipts > 0 || point.Taken != s.requests.sent || point.Flags.Has(keep.Waits) {
+		if point.Receipts > 0 || point.Taken != s.requests.sent || point.Flags.Has(keep.Waits|keep.Listens) {
 			s.release(s.frames.Token)
 		}
 	}
