@@ -61,6 +61,8 @@ func replicationFault(s *observe.Server) string {
 		return "needs one full sync after another"
 	case s.Profile.Unlogged:
 		return "acknowledges nothing until it has written its AOF"
+	case s.RecentIllness() == outlook.NoMemory:
+		return outlook.NoMemory.Reason()
 	case s.Stuck():
 		return "does not execute the primary's writes"
 	}
