@@ -20,17 +20,18 @@ func (s *Server) takeHealth(from *observe.Server) {
 	s.LacksDisk = now == outlook.AOFFails && !s.IgnoresDisk
 }
 
-// IsBetterOffWithout reports whether a failover would take writes again, if the primary had the given illness: an
-// in-sync replica is better off, and enough other servers could store its writes.
-func (v *Situation) IsBetterOffWithout(illness outlook.Illness) bool {
+// BetterOff returns the in-sync replicas that would take writes in place of a primary with the given illness. There are
+// none unless enough other servers could store those writes.
+func (v *Situation) BetterOff(illness outlook.Illness) []*Server {
 	able := slices.DeleteFunc(v.spares(), func(s *Server) bool { return s.Copying || s.Gone || !s.stores(s.Illness) })
 	followers := len(able) - 1
 	if v.Primary.stores(illness) && illness.StopsWrites() {
 		followers++
 	}
-	return followers >= v.Primary.Report.Min && slices.ContainsFunc(able, func(s *Server) bool {
-		return v.Electable(s) && s.isBetterOffThan(illness)
-	})
+	if followers < v.Primary.Report.Min {
+		return nil
+	}
+	return slices.DeleteFunc(able, func(s *Server) bool { return !v.Electable(s) || !s.isBetterOffThan(illness) })
 }
 
 // stores reports whether s could be an in-sync replica with the given illness.

@@ -1,6 +1,7 @@
 package verdict
 
 import (
+	"slices"
 	"time"
 
 	"valkey/frontend/outlook"
@@ -22,15 +23,22 @@ type lastMove struct {
 }
 
 // Covers reports whether this sentinel would replace the primary for the illness that it has, or for any other if it
-// is well.
+// is well. While the primary still serves reads, a doubtful failover waits for down-after, as in stock Sentinel.
 func (j *Judge) Covers() bool {
 	f, o := j.Fleet, j.Owner
 	if !o.Active || f.Config.RecoverWithin == 0 || j.Pauses.Hold() {
 		return false
 	}
-	illness, _ := f.Current().Illness()
+	illness, lasts := f.Current().Illness()
 	hasFollowed := illness.MayFollowRole() && illness == j.lastMove.illness && f.Now < j.lastMove.at+illnessRest
-	return j.isReplacingIll() || !hasFollowed && o.IsBetterOffWithout(illness)
+	takesRisk := illness == outlook.DiskHangs || illness.StopsWrites() && lasts >= f.Config.DownAfter
+	mayServe := func(s *insync.Server) bool { return takesRisk || !j.isDoubtful(s) }
+	return j.isReplacingIll() || !hasFollowed && slices.ContainsFunc(o.BetterOff(illness), mayServe)
+}
+
+// isDoubtful reports whether the rehearsal expects successor to take no writes, or its release names no illness.
+func (j *Judge) isDoubtful(successor *insync.Server) bool {
+	return !successor.Report.TakesAdvice || j.Owner.Observed(successor).Avoided >= observe.Unfollowed
 }
 
 // isReplacingIll reports whether a failover away from an ill primary has yet to promote its candidate.
