@@ -29,7 +29,7 @@ type health struct {
 	// disk finds a full disk before a write does. The AOF's last block may have room for many writes, and an ill primary
 	// sends none.
 	disk   diskProbe
-	isFull atomic.Bool
+	isFull bool
 }
 
 // tend runs in each tick, under the engine lock.
@@ -39,12 +39,14 @@ func (h *health) tend(now clock.Instant) {
 	if h.isWatched.Swap(isWatched) != isWatched {
 		h.pulse.setRunning(isWatched, &s.workers)
 	}
-	h.isFull.Store(c.Appendonly && h.disk.full.Load() && s.storage.Dispensable() < nearlyFull)
+	h.isFull = isWatched && c.Appendonly && h.disk.full.Load() && s.storage.Dispensable() < nearlyFull
 	if isWatched && c.Appendonly {
 		folder := shell.PathInDir(c, c.Appenddirname)
 		h.disk.begin(now, func() error { return checkRoom(folder) })
 	}
 }
+
+func (h *health) isDiskFull() bool { return h.isFull }
 
 // checkRoom returns ENOSPC if the disk of folder is full, or nearly so.
 func checkRoom(folder string) error {
@@ -64,12 +66,8 @@ func (h *health) life() outlook.Life {
 		return l
 	}
 	l.Illness, l.IllFor = h.s.strict.Illness()
-	switch starved := h.pulse.starvedFor(); {
-	case l.Illness.StopsWrites():
-	case starved > 0:
+	if starved := h.pulse.starvedFor(); starved > 0 && !l.Illness.StopsWrites() {
 		l.Illness, l.IllFor = outlook.NoCPU, starved
-	case h.isFull.Load():
-		l.Illness = outlook.LowDisk
 	}
 	return l
 }

@@ -177,7 +177,7 @@ func New(o Options) (*Server, error) {
 	if err := s.strict.Open(strict.Options{
 		Config: c, Engine: s.engine, Storage: &s.storage, FS: s.fs, Log: s.log, RunID: s.facts.RunID,
 		Promote: s.promote, Introduce: s.replica.Introduce, Detach: s.replica.Detach, Running: s.runningSession,
-		IsStarved:    s.health.pulse.isStarved,
+		IsStarved: s.health.pulse.isStarved, IsDiskFull: s.health.isDiskFull,
 		Reconfigured: s.fitProcs,
 	}); err != nil {
 		return nil, err

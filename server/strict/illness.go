@@ -20,8 +20,12 @@ type diagnosis struct {
 // diagnose finds the server's illness, and publishes it for [Mode.Illness].
 func (m *Mode) diagnose() outlook.Illness {
 	illness, since := m.Engine.Illness(), m.now
-	if lost := m.rules.StreamLostFor(m.now); lost > 0 && !illness.StopsWrites() && !m.feedsFullSync() {
+	switch lost := m.rules.StreamLostFor(m.now); {
+	case illness.StopsWrites():
+	case lost > 0 && !m.feedsFullSync():
 		illness, since = outlook.StreamLost, m.now-lost
+	case m.IsDiskFull():
+		illness = outlook.LowDisk
 	}
 	if m.rules.SetIllness(illness, since) {
 		m.diagnosis.Store(&diagnosis{illness, since})

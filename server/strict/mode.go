@@ -44,6 +44,8 @@ type Options struct {
 	Running func() Running
 	// IsStarved reports whether the process gets almost no CPU time. It needs no lock.
 	IsStarved func() bool
+	// IsDiskFull reports whether the AOF is about to find its disk full.
+	IsDiskFull func() bool
 }
 
 // Mode is strict mode in one server, whether it is on or off. Callers of its methods must hold the engine lock.
@@ -196,7 +198,7 @@ func (m *Mode) judge() {
 	}
 	m.verdict = m.rules.Admit(m.now)
 	a := barrier.Access{HasSet: m.rules.State() == syncset.Leading, Serves: m.verdict == core.Serve}
-	a.Covered, a.Ill = m.rules.AwaitsSuccessor(m.now), illness.StopsWrites()
+	a.Illness, a.Covered = illness, m.rules.AwaitsSuccessor(m.now)
 	a.ReadOnly = m.rules.IsReadOnly(m.now)
 	if !a.Serves {
 		if why, lasting := m.obstacle(); lasting || m.verdict == core.Refuse {

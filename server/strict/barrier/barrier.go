@@ -13,7 +13,9 @@ import (
 	"math"
 
 	"valkey/frontend/command"
+	"valkey/frontend/outlook"
 	"valkey/frontend/session"
+	"valkey/internal/clock"
 	"valkey/server/engine"
 	"valkey/server/engine/observe"
 	"valkey/server/engine/state"
@@ -46,6 +48,8 @@ type Barrier struct {
 	former   former
 	grace    grace
 	throttle throttle
+	// readOnlyMs is when access.ReadOnly was last set.
+	readOnlyMs clock.Instant
 
 	dirty dirtyKeys
 	// committed is the offset up to which every member of the in-sync set has the stream.
@@ -77,8 +81,9 @@ type Access struct {
 	// connection, since most client libraries ask a sentinel again only when they reconnect.
 	Fenced bool
 
-	// Covered means that a successor would take over if this primary fell ill, and Ill that it has.
-	Covered, Ill bool
+	Illness outlook.Illness
+	// Covered means that a successor would take over if this primary fell ill.
+	Covered bool
 	// ReadOnly means that too few in-sync replicas could store a write.
 	ReadOnly bool
 }
@@ -118,7 +123,7 @@ func Attach(e *engine.Engine) *Barrier {
 		{Name: "ill primary", Stage: engine.StageMemory, When: state.Disk | state.MemoryLimited,
 			Parallel: engine.PassesReads, Client: b.awaitSuccessor, Retry: b.awaitSuccessor},
 		{Name: "replicas' disks", Stage: engine.StageState, When: b.readOnly, Parallel: engine.PassesReads,
-			Client: refuseUnstored, Script: engine.FirstWrite(refuseUnstored)},
+			Client: b.awaitDisks, Script: engine.FirstWrite(b.refuseUnstored)},
 		{Name: "former primary", Stage: engine.StageDelay, When: state.Replica, Parallel: b.misleadsNobody,
 			Client: b.formerPrimary},
 		{Name: "lease", Stage: engine.StageDelay, When: b.notServing, Client: b.awaitLease, Retry: b.awaitLease},
@@ -189,10 +194,13 @@ func (b *Barrier) Reconsider() {
 }
 
 func (b *Barrier) allow(a Access) {
+	if a.ReadOnly && !b.access.ReadOnly {
+		b.readOnlyMs = b.server.Front.Now()
+	}
 	b.access = a
 	b.server.States.Set(state.StreamBlocked, !a.HasSet)
 	b.server.States.Set(b.notServing, !a.Serves)
-	b.server.States.Set(state.Unleased, !a.Serves || a.Covered && a.Ill)
+	b.server.States.Set(state.Unleased, !a.Serves || a.Covered && a.Illness.StopsWrites())
 	b.server.States.Set(b.readOnly, a.ReadOnly)
 	b.server.Pauses.Recheck()
 }
