@@ -14,8 +14,9 @@ import (
 var watchedRequests = []string{"GET k", "SET k v", "LRANGE list 0 10", "EVAL return(1) 1 k argument"}
 
 // repeater returns a function that runs a request as a whole batch.
-func repeater(t testing.TB, request string, minSyncReplicas int64) func() {
-	s := enginetest.New(t, families.All()...)
+func repeater(tb testing.TB, request string, minSyncReplicas int64) func() {
+	tb.Helper()
+	s := enginetest.New(tb, families.All()...)
 	scripting.Open(&s.Engine.Parts)
 	s.Config.MinSyncReplicas = minSyncReplicas
 	batch := []engine.Prepared{{Client: s.Client("a"), Argv: bytes.Fields([]byte(request))}}

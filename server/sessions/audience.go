@@ -80,7 +80,7 @@ func (a *audience) inherit() {
 		a.noteAbsence(receipts.Key{})
 		// A replica that is linked already may lack earlier messages.
 		next.dropBefore(a.absentAt)
-		c.SendOutOfBand(typeCoverage, appendCoverage(nil, next))
+		c.SendOutOfBand(typeCoverage, encodeCoverage(next))
 	}
 }
 

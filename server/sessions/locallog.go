@@ -50,7 +50,7 @@ func (l *localLog) opening(offset int64) (all [][][]byte) {
 	if !l.has(offset) {
 		c.dropBefore(l.old.start)
 	}
-	all = append(all, [][]byte{typeCoverage, appendCoverage(nil, c)})
+	all = append(all, [][]byte{typeCoverage, encodeCoverage(c)})
 	var b []byte
 	for _, g := range l.generations() {
 		for i := g.search(offset); i < len(g.messages); i++ {
@@ -62,9 +62,9 @@ func (l *localLog) opening(offset int64) (all [][][]byte) {
 	return append(all, [][]byte{typeLocal, b})
 }
 
-// appendCoverage encodes the body of a typeCoverage message.
-func appendCoverage(b []byte, c coverage) []byte {
-	b = binary.AppendUvarint(b, uint64(c.sources))
+// encodeCoverage returns the body of a typeCoverage message.
+func encodeCoverage(c coverage) []byte {
+	b := binary.AppendUvarint(nil, uint64(c.sources))
 	for _, since := range c.since {
 		b = binary.AppendUvarint(b, uint64(since))
 	}

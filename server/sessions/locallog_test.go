@@ -10,7 +10,7 @@ import (
 )
 
 func FuzzLocalLog(f *testing.F) {
-	covered := appendCoverage(nil, coverage{sources: session.FromModules})
+	covered := encodeCoverage(coverage{sources: session.FromModules})
 	f.Add(covered, appendLocal(nil, message{7, 1, session.Shard, []byte("c"), []byte("text")}))
 	f.Add(covered, []byte{7, 0, 0, 9, 'c'})
 	f.Add(covered[:3], []byte{})

@@ -116,6 +116,6 @@ func (r *relay) setCoverage(next coverage) {
 	if c := r.all; next != c.local.coverage {
 		r.send()
 		c.local.setCoverage(c.Engine, next)
-		c.SendOutOfBand(typeCoverage, appendCoverage(nil, next))
+		c.SendOutOfBand(typeCoverage, encodeCoverage(next))
 	}
 }

@@ -84,7 +84,7 @@ func TestSubscriberCannotTellAFailover(t *testing.T) {
 				}
 				work()
 				work()
-				n = n.failAtRandom(dice, k, work)
+				n = n.failAtRandom(dice, work)
 				says(t, k.moveTo(n), keep.OK)
 			}
 			send("EXEC; UNSUBSCRIBE; PUNSUBSCRIBE; SUNSUBSCRIBE; INCR n")
@@ -102,8 +102,8 @@ func TestSubscriberCannotTellAFailover(t *testing.T) {
 	}
 }
 
-// failAtRandom returns the server on which k has to continue. It may call work for requests that are then in flight.
-func (n *node) failAtRandom(dice *rand.Rand, k *kept, work func()) *node {
+// failAtRandom returns the server on which sessions continue. It may call work for requests that are then in flight.
+func (n *node) failAtRandom(dice *rand.Rand, work func()) *node {
 	switch dice.IntN(4) {
 	case 0: // Only the link breaks.
 		return n
