@@ -21,7 +21,7 @@ func (b *Barrier) awaitSuccessor(c *engine.Call) engine.Verdict {
 	// Another client's PING may be a sentinel's, whose orders follow on the same connection.
 	checksHealth := c.Cmd.Is("ping") && c.Client.Kept != nil
 	switch {
-	case hasDiskError && b.server.States.Any(state.Replica): // Unlike MISCONF, READONLY sends libraries to the successor.
+	case hasDiskError && !b.on() && b.former.diverged: // Unlike MISCONF, READONLY sends libraries to the successor.
 		return b.formerPrimary(c)
 	case !b.access.Covered:
 	case hasDiskError && checksHealth, mayWrite(c) && (hasDiskError || c.MeetsShortage()):
