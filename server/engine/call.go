@@ -74,6 +74,10 @@ type frame struct {
 	// ownEffects is true once the handler has recorded what to propagate to the AOF and the replicas, or said that there
 	// is nothing. The command itself is then not propagated.
 	ownEffects bool
+
+	// hasConfirmations marks an EXEC whose reply has an element for each channel of a SUBSCRIBE or the like, as in Valkey,
+	// and so more than its header says. Only builds with invariants set it.
+	hasConfirmations bool
 }
 
 // Now is the monotonic time of the command, for intervals and deadlines. It does not advance while the command runs.

@@ -113,7 +113,10 @@ func (c *Call) checkContract(mark int) {
 	silent := d.Flags.Has(command.NoMandatoryReply) || c.Client.Block != nil || c.blockedAgain || c.Client.CloseASAP
 	unread := c.Client.Replays // Replies to the replication stream or the AOF are never read, and EXEC keeps none.
 	cutShort := c.nested != nil && c.nested.overflows()
-	if silent || unread || cutShort || c.Pushes() {
+	if c.inExec && d.Group == command.GroupPubsub && (silent || c.Pushes()) {
+		c.engine.calls[0].hasConfirmations = true
+	}
+	if silent || unread || cutShort || c.Pushes() || c.hasConfirmations {
 		return
 	}
 	n, whole := countReplies(c.Reply.Joined(mark))
