@@ -16,9 +16,9 @@ const (
 
 // Borrow lends a buffer for a request in which an argument of n bytes follows head bytes. The caller may write to the
 // Pinned's Bytes until the request runs; Repay ends the loan. Borrow returns nil if the argument is too short, the head
-// too long or memory scarce. It lends for a while after writes are refused, so that such a request can wait.
+// too long or memory scarce.
 func (s *Store) Borrow(head, n int) *Pinned {
-	if n < LoanMin || head > mem.LeadBytes || n > s.arena.Reserved()/2-s.freedPins || !s.Ensure(n, SpareForChanges) {
+	if n < LoanMin || head > mem.LeadBytes || n > s.arena.Reserved()/2-s.freedPins || !s.Ensure(n, SpareForWrites) {
 		return nil
 	}
 	size := mem.Cap(n + loanTail)
