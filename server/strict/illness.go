@@ -37,7 +37,7 @@ func (m *Mode) diagnose() outlook.Illness {
 	return illness
 }
 
-// feedsFullSync reports whether a strict replica is copying the data, which explains why it acknowledges nothing.
+// feedsFullSync reports whether a replica is copying the data, which explains why it acknowledges nothing.
 func (m *Mode) feedsFullSync() bool {
 	return slices.ContainsFunc(m.Engine.Repl.Replicas(), func(cl *session.Client) bool {
 		return cl.Replica.State != session.ReplicaOnline

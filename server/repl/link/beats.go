@@ -25,7 +25,7 @@ import (
 // beat may instead be a simple string with the number and a lease length in milliseconds, and the answer then grants
 // that length. An optional third word names the kept session whose command has been blocking the primary. After CAPA
 // stream-watch, the string may end with ";<offset> <milliseconds>": [Beat.Acked] and [Beat.Owed]. After CAPA
-// slow-calls, the third word may also have the fingerprint of that command, whoever has sent it.
+// slow-calls, the third word may also have the fingerprint of a slow command from any client.
 
 // Beat is one heartbeat from a strict primary to a replica.
 type Beat struct {
