@@ -4,6 +4,7 @@ import (
 	"strings"
 	"time"
 
+	"valkey/frontend/command"
 	"valkey/frontend/keep"
 	"valkey/frontend/session"
 	"valkey/internal/clock"
@@ -29,12 +30,16 @@ type slowCalls struct {
 	// refusing is set on a primary until untilMs.
 	refusing state.Set
 	untilMs  clock.Instant
+	// repeater is the client, or nil, whose pipeline is refused until the end of this batch.
+	repeater *session.Client
 }
 
 type slowCall struct {
 	keep.SlowCall
 	// sender is the last client that has sent the call, or nil.
 	sender *session.Client
+	// wasCut is set once the call's pipeline has been repeated, and cut short.
+	wasCut bool
 }
 
 func (s *slowCalls) add(call keep.SlowCall) {
@@ -57,21 +62,28 @@ func (s *slowCalls) decode(text []byte) {
 }
 
 // refuses reports whether c repeats a slow call. A call of a pipeline is harmless alone, and may be a common one, so
-// that pipeline has to prove slow again.
+// that pipeline has to prove slow again. If the call may write, once is enough, or each attempt would repeat it.
 func (s *slowCalls) refuses(c *engine.Call) bool {
 	if !c.Server.States.Any(s.refusing) || !c.MayBeSlow() {
 		return false
+	}
+	if s.repeater == c.Client {
+		return true
 	}
 	fingerprint := c.Fingerprint()
 	for i := range s.list {
 		switch call := &s.list[i]; {
 		case call.sender == c.Client && c.TurnLength() > slowTurnMax:
+			call.wasCut = true
 			return true
 		case call.Fingerprint != fingerprint:
-		case call.Onward:
-			call.sender = c.Client
-		default:
+		case !call.Onward:
 			return true
+		case call.wasCut && !c.Cmd.Flags.Has(command.Readonly):
+			s.repeater = c.Client
+			return true
+		default:
+			call.sender = c.Client
 		}
 	}
 	return false
@@ -97,6 +109,7 @@ func (c *Protector) expireSlowCalls(nowMs clock.Instant, isReplica bool) (nextMs
 	if !states.Any(s.refusing) {
 		return 0
 	}
+	s.repeater = nil
 	if nowMs < s.untilMs && !isReplica {
 		return s.untilMs
 	}

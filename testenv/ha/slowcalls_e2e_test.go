@@ -40,4 +40,7 @@ func TestRepeatedSlowPipelineIsCutShort(t *testing.T) {
 	second := f.connect("PING => PONG")
 	_ = second.Send(pipeline)
 	second.play("=> 1", "=> TOOSLOW")
+	third := f.connect("PING => PONG")
+	_ = third.Send([]byte(call + "\r\n" + call + " other\r\n"))
+	third.play("=> TOOSLOW", "=> TOOSLOW", call+" other => 1")
 }
