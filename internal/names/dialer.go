@@ -38,6 +38,20 @@ func (d Dialer) Learn(address string) {
 	}
 }
 
+// Check returns the error that a dial of address would get from its lookup, if there were no last known address.
+func (d Dialer) Check(ctx context.Context, address string) error {
+	if d.Book == nil || !hasName(address) {
+		return nil
+	}
+	l := d.Book.lookUp(d, address, false)
+	select {
+	case <-l.ended.Done():
+		return l.err
+	case <-ctx.Done():
+		return errUnanswered(ctx, address)
+	}
+}
+
 // Dial returns a connection from Connect, on which nothing has been sent. If that leads to the last known address, and
 // the late answer then has only others, it is closed.
 func (d Dialer) Dial(ctx context.Context, address string) (net.Conn, error) {

@@ -267,3 +267,17 @@ func TestFullBookDropsTheOldest(t *testing.T) {
 		}
 	})
 }
+
+func TestCheckIgnoresTheLastKnownAddress(t *testing.T) {
+	inWorld(t, "old", func(w *world) {
+		for _, r := range []record{{err: errFailure}, leadsTo(time.Second, oldIP), silence} {
+			w.set(r, "old")
+			ctx, cancel := context.WithTimeout(w.t.Context(), timesOut/2)
+			err := w.Check(ctx, member)
+			cancel()
+			if _, failed := errors.AsType[*net.DNSError](err); failed != (r.err != nil) {
+				w.t.Errorf("%+v gives %v", r, err)
+			}
+		}
+	})
+}

@@ -25,7 +25,7 @@ type Answer struct {
 
 // Rehearse opens a temporary connection, sends the commands in opening and then those in queued, and closes the
 // connection. queued is sent only if the last reply to opening is QUEUED, which shows an open transaction. The result
-// arrives as one Rehearsed event, tagged with t.Link.
+// arrives as one Rehearsed event, tagged with t.Link. Without commands, only the host's name is looked up.
 func (l *Links) Rehearse(t Target, opening, queued [][]string) {
 	dialer := l.dialer
 	l.running.Go(func() { // The goroutine ends within the timeouts of converse, or with Close.
@@ -48,6 +48,9 @@ func (d Dialer) converse(ctx context.Context, t Target, opening, queued [][]stri
 	address := net.JoinHostPort(t.Host, strconv.Itoa(t.Port))
 	dialing, cancel := context.WithTimeout(ctx, sockets.BriefDialMax)
 	defer cancel()
+	if len(opening) == 0 {
+		return nil, byName.Check(dialing, address)
+	}
 	open, err := byName.Dial(dialing, address)
 	if err != nil {
 		return nil, err

@@ -354,3 +354,17 @@ func TestACheckSeesWhatHasJustChanged(t *testing.T) {
 		}
 	}
 }
+
+func TestFailedLookupIsOnlyAWarning(t *testing.T) {
+	e, _ := staged(t, "m", []string{"b.test"}, nothingMore)
+	e.advance(time.Second)
+	e.step(Resolved{Host: "b.test", IP: "10.0.0.2"})
+	for _, failure := range []string{"", "lookup b.test: i/o timeout", ""} {
+		e.infos["lookup b.test:6379"] = failure
+		e.advance(3 * time.Minute)
+		u, _ := e.mon.Usable("m")
+		if warns := strings.Contains(u.Warnings, warning.RehearsalFailed.Code); !u.Group || warns != (failure != "") {
+			t.Errorf("with the failure %q: %+v", failure, u)
+		}
+	}
+}

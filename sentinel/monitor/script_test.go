@@ -244,6 +244,9 @@ func (e *stage) rehearsed(a Rehearse) {
 	addr := a.Addr.String()
 	e.visits = append(e.visits, a)
 	outcome := Rehearsed{ID: a.ID, Failure: e.infos["visit "+addr]}
+	if len(a.Opening) == 0 {
+		outcome.Failure = e.infos["lookup "+addr]
+	}
 	for _, command := range slices.Concat(a.Opening, a.Queued) {
 		if outcome.Failure != "" {
 			break

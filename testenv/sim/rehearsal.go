@@ -16,6 +16,7 @@ func (n *node) rehearse(a monitor.Rehearse) {
 	outcome, takes := monitor.Rehearsed{ID: a.ID}, rehearsalTakes
 	s, isServer := n.n.endpoints[a.Addr.String()].(*server)
 	switch {
+	case len(a.Opening) == 0:
 	case !isServer || !s.running() || n.n.rejected(n.addr(), s.addr()):
 		outcome.Failure = "connection refused"
 	case !n.n.both(n.addr(), s.addr()) || s.stopped():

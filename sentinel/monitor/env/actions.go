@@ -46,6 +46,7 @@ type Send struct {
 
 // Rehearse asks for a throwaway connection, to test that a failover could make one (see package rehearsal). The shell
 // sends the commands, closes it after the last reply, and answers with one Rehearsed event with the same ID.
+// Without commands, it only looks the host's name up.
 type Rehearse struct {
 	ID      uint64
 	Addr    ledger.Addr

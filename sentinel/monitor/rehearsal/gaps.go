@@ -1,6 +1,7 @@
 package rehearsal
 
 import (
+	"cmp"
 	"slices"
 
 	"valkey/frontend/outlook"
@@ -20,7 +21,7 @@ type Gap struct {
 	Error string
 
 	// doubtful is set if the gap may not affect a failover: for a first missing reply, which may be a stall of either end,
-	// and for a refused SUBSCRIBE, since a failover can do without hellos.
+	// and for a refused SUBSCRIBE or a failed [lookup], since a failover can do without those.
 	doubtful bool
 }
 
@@ -59,6 +60,8 @@ func (g Gap) subject() string {
 		return name(g.From) + " cannot follow " + name(g.To)
 	case g.Command != "":
 		return name(g.To) + " refuses this sentinel's " + g.Command
+	case g.Kind == warning.NoSuchHost && g.doubtful:
+		return "this sentinel has only the last known address of " + name(g.To)
 	}
 	return "this sentinel cannot connect to " + name(g.To)
 }
@@ -80,6 +83,7 @@ func name(s *observe.Server) string { return s.Fleet.Shown(s.Addr).String() }
 type result struct {
 	runID string
 	visited
+	lookup lookup
 	// links has the outcome of the server's connection to each target, by the target's run id.
 	links map[string]link
 }
@@ -135,7 +139,7 @@ func (r *Rehearsal) Visit(s *observe.Server) (Gap, Extent) {
 	case found.unreached.Found():
 		return found.unreached, Fully
 	default:
-		return found.refused, Fully
+		return cmp.Or(found.refused, found.lookup.gap), Fully
 	}
 }
 

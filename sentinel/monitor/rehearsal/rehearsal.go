@@ -251,6 +251,7 @@ func (r *Rehearsal) begin(why reason) {
 		if q := newInquiry(s, targets, into); q != nil {
 			now.inquiries = append(now.inquiries, q)
 		}
+		into.lookup.start(s)
 		now.visiting++
 		v := newVisit(s, why)
 		a := env.Rehearse{Addr: s.Addr, Opening: v.commands(v.opening), Queued: v.commands(v.queued)}
