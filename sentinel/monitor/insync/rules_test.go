@@ -267,3 +267,13 @@ func TestEnded(t *testing.T) {
 		t.Error("strict mode outlives the last strict server")
 	}
 }
+
+func TestRoleDoesNotReturnToAServerThatHasSteppedAside(t *testing.T) {
+	for _, unfit := range []string{"", "b"} {
+		v := newScene()
+		v.c.Answers, v.Unfit.Run = false, unfit
+		if got := v.othersCouldServe(); got != (unfit == "") {
+			t.Errorf("with %q unfit, the others could serve: %t", unfit, got)
+		}
+	}
+}
