@@ -69,3 +69,17 @@ func TestIllnessThatFollowsTheRoleMovesItOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestServersThatRecoverTogetherKeepTheirRoles(t *testing.T) {
+	const outage = 15 * time.Second
+	for later, want := range map[time.Duration]int{time.Second: 0, 10 * time.Second: 1} {
+		f := timed(t, 1, 1500*time.Millisecond, 1)
+		f.freeze(f.Servers[1], outage)
+		f.freeze(f.Servers[2], outage)
+		f.Run(2 * time.Second)
+		f.sicken(f.Servers[0], outlook.StreamLost, outage-2*time.Second+later)
+		if moves := f.moves(2 * outage); moves != want || f.check.failed != "" {
+			t.Errorf("%d failovers if the primary recovers %v later. %s", moves, later, f.check.failed)
+		}
+	}
+}

@@ -17,6 +17,8 @@ type Instance struct {
 	DownSince time.Duration
 	// LastDown is when the instance was last marked down. It is kept after the instance recovers.
 	LastDown time.Duration
+	// BackAt is when the instance last recovered from being marked down for at least down-after, or 0.
+	BackAt time.Duration
 	// publishAt is when the next hello is due.
 	publishAt time.Duration
 }
@@ -85,6 +87,9 @@ func (i *Instance) mark(down bool, event func(env.Level, string, string)) bool {
 		i.DownSince, i.LastDown = i.Fleet.Now, i.Fleet.Now
 		event(env.Warning, "+sdown", "")
 	} else if changed {
+		if f := i.Fleet; f.Now >= i.DownSince+f.Config.DownAfter {
+			i.BackAt = f.Now
+		}
 		i.DownSince = 0
 		event(env.Warning, "-sdown", "")
 	}

@@ -265,7 +265,7 @@ func (j *Judge) mayStart() bool {
 		}
 		return false
 	}
-	return f.Timer.Due(at) && !j.Outsiders.Defers()
+	return f.Timer.Due(max(at, j.mayRecoverUntil())) && !j.Outsiders.Defers()
 }
 
 // Intent returns the record that begins a failover of the given kind.
