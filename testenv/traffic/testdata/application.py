@@ -3,6 +3,7 @@
 The argument is counter, queue, channel or celery.
 """
 
+import contextlib
 import itertools
 import logging
 import multiprocessing
@@ -23,7 +24,7 @@ PACE_SECONDS = float(os.environ["PACE_SECONDS"])
 TIMEOUT_SECONDS = float(os.environ["TIMEOUT_SECONDS"])
 OPTIONS = {"socket_timeout": TIMEOUT_SECONDS, "retry_on_timeout": True} if TIMEOUT_SECONDS else {}
 # On a slow network a consumer is slower than its producer. An ever longer queue would then look like a pause.
-ROOM = multiprocessing.Semaphore(3)
+ROOM = multiprocessing.BoundedSemaphore(3)
 
 
 def report(event, detail):
@@ -54,7 +55,8 @@ def start_producer(send):
 
 def receive(number):
     report("received", number)
-    ROOM.release()
+    with contextlib.suppress(ValueError):  # An item that went without room must not add any.
+        ROOM.release()
 
 
 def connect():
