@@ -33,13 +33,6 @@ func (s *Server) RecentIllness() outlook.Illness {
 	return illness
 }
 
-// IsHalfReachable reports whether a strict server answers on its liveness connection, while its stream or its command
-// connection is stuck.
-func (s *Server) IsHalfReachable() bool {
-	l := s.liveness
-	return l != nil && !l.isStale() && s.MinSync > 0 && (l.life.Illness == outlook.StreamLost || s.Instance.Silent())
-}
-
 // explains reports whether reply, an error for PING, is the primary's known illness. It then is no silence, which would
 // move the role to any replica that has yet to fail in the same way.
 func (s *Server) explains(reply string) bool {

@@ -73,12 +73,12 @@ func (j *Judge) illness(s *observe.Server) string {
 	return j.Owner.Leaving.Illness.Reason()
 }
 
-// mayRecoverUntil returns until when a half-reachable primary may be about to recover, or 0. The repair that has
+// mayRecoverUntil returns until when a primary with a lost stream may be about to recover, or 0. The repair that has
 // brought a replica back reaches each stuck connection at another time.
 func (j *Judge) mayRecoverUntil() (until time.Duration) {
 	f := j.Fleet
 	for _, s := range f.Replicas {
-		if s.BackAt != 0 && f.Current().IsHalfReachable() {
+		if s.BackAt != 0 && f.Current().RecentIllness() == outlook.StreamLost {
 			until = max(until, s.BackAt+f.Config.RecoverWithin)
 		}
 	}
