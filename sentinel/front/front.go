@@ -119,6 +119,7 @@ func Serve(ctx context.Context, o Options, listeners ...net.Listener) error {
 		defer f.dispatcher.close()
 		f.dispatcher.start()
 	}
+	f.running.Go(primeCollector)
 	// Each of these goroutines ends with ctx.
 	f.running.Go(func() { f.follower.run(ctx) })
 	for _, r := range f.relays {
