@@ -6,8 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"syscall"
 
 	"valkey/internal/names"
+	"valkey/internal/sockets"
 )
 
 // errSource means that bind-source-addr is not an IP address.
@@ -16,7 +18,20 @@ var errSource = errors.New("bind-source-addr is no address")
 // Dial connects to another server, from the local address source unless that is empty, and over TLS unless secured is
 // nil. ctx bounds the dial and the handshake, but does not affect the established connection.
 func Dial(ctx context.Context, address, source string, secured *tls.Config) (net.Conn, error) {
-	d := net.Dialer{}
+	conn, err := dialFrom(ctx, net.Dialer{}, address, source)
+	if err != nil {
+		return nil, err
+	}
+	return Secure(ctx, conn, secured)
+}
+
+// DialSmall is [Dial] without TLS, for a path that drops large packets.
+func DialSmall(ctx context.Context, address, source string) (net.Conn, error) {
+	control := func(_, _ string, socket syscall.RawConn) error { return sockets.UseSmallPackets(socket) }
+	return dialFrom(ctx, net.Dialer{Control: control}, address, source)
+}
+
+func dialFrom(ctx context.Context, d net.Dialer, address, source string) (net.Conn, error) {
 	if source != "" {
 		ip := net.ParseIP(source)
 		if ip == nil {
@@ -24,11 +39,7 @@ func Dial(ctx context.Context, address, source string, secured *tls.Config) (net
 		}
 		d.LocalAddr = &net.TCPAddr{IP: ip}
 	}
-	conn, err := d.DialContext(ctx, "tcp", address)
-	if err != nil {
-		return nil, err
-	}
-	return Secure(ctx, conn, secured)
+	return d.DialContext(ctx, "tcp", address)
 }
 
 // ByName returns a dialer for the servers of a fleet, with source and secured as in [Dial]. Its connections have yet to

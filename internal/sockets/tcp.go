@@ -1,6 +1,7 @@
 package sockets
 
 import (
+	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -30,9 +31,14 @@ func LimitUnsent(fd int32, bytes int) {
 	_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, bytes)
 }
 
-// LimitSegments bounds the payload of the packets, in both directions, of a TCP socket that has yet to connect.
-func LimitSegments(fd int32, bytes int) {
-	_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_MAXSEG, bytes) // A failure only leaves them large.
+// smallSegmentBytes is the TCP payload of a packet that every IPv4 host must take.
+const smallSegmentBytes = 536
+
+// UseSmallPackets gives a TCP socket that has yet to connect packets, in both directions, that pass any tunnel.
+func UseSmallPackets(socket syscall.RawConn) error {
+	return socket.Control(func(fd uintptr) {
+		_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_MAXSEG, smallSegmentBytes) // A failure leaves them large.
+	})
 }
 
 // Unacknowledged returns for how long a TCP connection has been repeating a packet without any answer, and whether it

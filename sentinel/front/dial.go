@@ -36,7 +36,7 @@ func (f *port) dial(ctx context.Context, r *route, how core.Dial, limit time.Dur
 			return errLoop
 		}
 		if how.SmallPackets {
-			return raw.Control(func(fd uintptr) { sockets.LimitSegments(int32(fd), smallSegmentBytes) })
+			return sockets.UseSmallPackets(raw)
 		}
 		return nil
 	}}

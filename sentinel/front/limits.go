@@ -53,8 +53,6 @@ const (
 	handshakeMax = 10 * time.Second
 	// handshakeStuckAfter is the time after which a TLS handshake with a server has probably lost a packet twice.
 	handshakeStuckAfter = 400 * time.Millisecond
-	// smallSegmentBytes is the TCP payload for core.Dial.SmallPackets. Every IPv4 host must take packets of that size.
-	smallSegmentBytes = 536
 	// probeEvery is the interval after which a primary that did not support kept sessions, or multiplexed connections, is
 	// asked again.
 	probeEvery = time.Minute

@@ -2,16 +2,12 @@ package replica
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
-	"net"
-	"strconv"
 	"sync/atomic"
 	"time"
 
 	"valkey/configs"
 	"valkey/frontend/session"
-	"valkey/frontend/shell"
 	"valkey/internal/clock"
 	"valkey/server/cluster/routing"
 	"valkey/server/engine"
@@ -41,7 +37,8 @@ type primaryLink struct {
 	// fingerprint is the repl.Fingerprint of address.
 	fingerprint uint64
 
-	link *link.Link
+	link            *link.Link
+	hasSmallPackets bool
 	// codecs lists the compression codecs that were offered on link.
 	codecs []string
 	// answer is the primary's reply to PSYNC.
@@ -163,6 +160,9 @@ func (f *primaryLink) connection() error {
 		if b, err = l.Next(); err == nil {
 			err = f.execute(l, b)
 		}
+		if err == nil && f.hasSmallPackets {
+			err = f.locked(f.expireSmallPackets)
+		}
 	}
 	return err
 }
@@ -203,32 +203,6 @@ func (f *primaryLink) step(ev core.Event) (err error) {
 		}
 	}
 	return err
-}
-
-// dial connects, from bind-source-addr where that is set, and over TLS with tls-replication.
-func (f *primaryLink) dial() (*link.Link, error) {
-	r := f.r
-	var source string
-	var secured *tls.Config
-	if err := f.locked(func() error {
-		source, secured = r.Config.BindSourceAddr, r.Certificates()
-		return f.step(core.Dialing{})
-	}); err != nil {
-		return nil, err
-	}
-	// Matched by Valkey's tests: the whole text.
-	r.Log.Info().Msg("Connecting to PRIMARY " + f.name())
-	byName := shell.ByName(r.Names, source, secured)
-	address := net.JoinHostPort(f.address.Host, strconv.FormatInt(f.address.Port, 10))
-	return link.Dial(f.ctx, link.Options{
-		Dial:    func(ctx context.Context) (net.Conn, error) { return byName.Dial(ctx, address) },
-		Secure:  func(ctx context.Context, c net.Conn) (net.Conn, error) { return shell.Secure(ctx, c, secured) },
-		Note:    func(text string) { r.Log.Line(session.LogNotice, text) },
-		Durable: f.durable,
-		Paired:  r.Pause.Here,
-		Lend:    r.Engine.Lend,
-		Limits:  &r.limits,
-	})
 }
 
 // introduce records l as the current link, and returns what the handshake tells the primary about this server.
@@ -358,6 +332,9 @@ func (f *primaryLink) disconnect(err error) error {
 		}
 		r.Engine.Disconnect(cl)
 		f.noteDown()
+	}
+	if r.Config.MinSyncReplicas > 0 {
+		r.packets.Lost(lost, f.name(), r.history.Offset())
 	}
 	if f.link != nil {
 		var held int64

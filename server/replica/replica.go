@@ -73,6 +73,7 @@ type Replica struct {
 	primary *primaryLink // nil on a primary
 	running sync.WaitGroup
 	repairs core.Repairs
+	packets core.PacketSize
 	// unloadable is why the latest full sync's snapshot could not be loaded. It is empty after a successful load, and on a
 	// primary.
 	unloadable string

@@ -13,7 +13,7 @@ import (
 // AskBeside opens the second connection of a dual-channel sync, after the primary has asked for one. It returns the
 // replication id and offset at which the snapshot is taken. The caller then receives the snapshot with Copy.
 func (l *Link) AskBeside() (Answer, error) {
-	second, err := l.connect()
+	second, err := l.connect(l.timeout())
 	if err != nil {
 		return Answer{}, err
 	}

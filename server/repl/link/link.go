@@ -1,6 +1,7 @@
 package link
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,6 +23,8 @@ type Options struct {
 	Dial func(context.Context) (net.Conn, error)
 	// Secure, unless nil, puts TLS on top of what Dial has connected. An error closes the connection.
 	Secure func(context.Context, net.Conn) (net.Conn, error)
+	// DialMax, unless 0, replaces Limits.Timeout while the main connection is dialed and secured.
+	DialMax time.Duration
 	// Note writes a line to the log.
 	Note func(text string)
 	// Durable returns the replication offset up to which the data is safely on disk, or NoOffset. It is called before each
@@ -107,7 +110,7 @@ const (
 func Dial(ctx context.Context, o Options) (*Link, error) {
 	l := &Link{o: o, urgent: make(chan struct{}, 1)}
 	l.ctx, l.end = context.WithCancel(ctx)
-	main, err := l.connect()
+	main, err := l.connect(cmp.Or(o.DialMax, l.timeout()))
 	if err != nil {
 		l.end()
 		return nil, err
@@ -217,9 +220,9 @@ func (l *Link) cause(err error) error {
 }
 
 // connect opens a connection to the primary, which is closed when the link ends.
-func (l *Link) connect() (*wire, error) {
+func (l *Link) connect(limit time.Duration) (*wire, error) {
 	l.heardMs.Store(int64(clock.Now()))
-	timeout, stop := context.WithTimeout(l.ctx, l.timeout())
+	timeout, stop := context.WithTimeout(l.ctx, limit)
 	defer stop()
 	w := &wire{heardMs: &l.heardMs}
 	if err := w.dial(timeout, &l.o); err != nil {
