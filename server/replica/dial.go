@@ -28,7 +28,7 @@ func (f *primaryLink) dial() (*link.Link, error) {
 	if err := f.locked(func() error {
 		source, secured = r.Config.BindSourceAddr, r.Certificates()
 		f.hasSmallPackets = r.packets.Choose(f.name(), r.now())
-		if secured != nil && r.packets.IsSuspect() {
+		if secured != nil && r.Config.MinSyncReplicas > 0 && r.packets.IsSuspect() {
 			limit = suspectDialMax
 		}
 		return f.step(core.Dialing{})
