@@ -36,6 +36,8 @@ type Headroom struct {
 	strained               atomic.Bool
 	// tight is the result of Tight. While it is set, the garbage collector has a memory limit.
 	tight atomic.Bool
+	// dispensable releases the memory that Guard watches over, or is nil.
+	dispensable atomic.Pointer[func()]
 }
 
 // Heap reports whether n more bytes may be allocated on the Go heap.
@@ -100,6 +102,7 @@ func (h *Headroom) grant(credit *atomic.Int64, n int, read func() room) bool {
 		return true
 	}
 	credit.Store(0)
+	h.makeRoom(n)
 	r := read()
 	if r.free-n < r.limit/4 {
 		h.strained.Store(true)
