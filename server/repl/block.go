@@ -11,8 +11,8 @@ type block struct {
 	data  []byte
 	used  atomic.Int64
 	next  atomic.Pointer[block]
-	// isLent is set if data belongs to another, and so must not be reused.
-	isLent bool
+	// isShared is set if data must never be reused: it belongs to another, or an ended reader may still send from it.
+	isShared bool
 }
 
 func (b *block) end() int64  { return b.start + b.used.Load() }

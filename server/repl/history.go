@@ -58,6 +58,8 @@ type History struct {
 	limit int64
 	// kept is the offset from which the backlog retains the stream even beyond its limit; see Keep.
 	kept int64
+	// retention takes over the blocks that the backlog trims, or is nil; see Retain.
+	retention *Retention
 	// head and tail are the oldest and the newest block of the backlog, or nil if there is no backlog.
 	head, tail *block
 	// bytes is the number of stream bytes in the backlog.
@@ -69,15 +71,12 @@ type History struct {
 	spares  []*block
 	// sparesIdle is how many of the spare blocks have not been needed since the last call of Age.
 	sparesIdle int
-	// dubious is the highest offset that a reader had when End released it, or -1. Such a reader may still access its
-	// block, so blocks that start at or before this offset are not reused.
-	dubious int64
-	grown   bool
+	grown      bool
 }
 
 // New returns an empty history with the replication id id. It has no backlog until Activate is called.
 func New(id string, backlogBytes int64) *History {
-	return &History{id: id, id2: NoID, second: -1, db: AnyDB, limit: backlogBytes, dubious: -1}
+	return &History{id: id, id2: NoID, second: -1, db: AnyDB, limit: backlogBytes}
 }
 
 // ID returns the current replication id.
@@ -130,6 +129,9 @@ const KeepNothing = 0
 // need it.
 func (h *History) Keep(offset int64) { h.kept = offset }
 
+// Kept returns the last argument of Keep.
+func (h *History) Kept() int64 { return h.kept }
+
 // Activate creates an empty backlog at the current offset, unless there is a backlog already.
 func (h *History) Activate() {
 	if h.tail != nil {
@@ -148,8 +150,9 @@ func (h *History) Stop() {
 	h.sparesIdle = 0
 	h.setTail(nil)
 	h.bytes, h.memory = 0, 0
-	h.db, h.dubious = AnyDB, -1
+	h.db = AnyDB
 	h.kept = KeepNothing
+	h.endRetention()
 }
 
 // Renew switches to a new replication id and forgets all earlier ids, because the data no longer matches what they
@@ -214,6 +217,7 @@ func (h *History) Restore(id string, offset int64, db int, replica bool) {
 		return
 	}
 	invariant.Check(len(h.readers) == 0, "repl: the stream moves under %d readers", len(h.readers))
+	h.endRetention()
 	h.offset += offset
 	for b := h.head; b != nil; b = b.next.Load() {
 		b.start += offset
@@ -395,7 +399,8 @@ func (h *History) trim() {
 		h.head = b.next.Load()
 		h.bytes -= size
 		h.memory -= b.memory()
-		if !b.isLent && len(b.data) == h.blockBytes() && len(h.spares)*len(b.data) < spareBytesMax && b.start > h.dubious {
+		isRetained := h.retention != nil && h.retention.take(piece{b.start, b.data[:size], b.isShared})
+		if !isRetained && !b.isShared && len(b.data) == h.blockBytes() && len(h.spares)*len(b.data) < spareBytesMax {
 			h.spares = append(h.spares, b)
 		}
 	}
@@ -410,14 +415,20 @@ func (h *History) oldest() int64 {
 	return at
 }
 
-// Read returns a reader that starts at offset, which must be in the backlog or at the end of the stream.
+// Read returns a reader that starts at offset, which must be in the backlog or at the end of the stream, unless Can has
+// found it in the Retention.
 func (h *History) Read(offset int64) *Reader {
-	invariant.Check(h.holds(offset), "repl: a reader begins at %d of %d, %d are kept", offset, h.offset, h.bytes)
+	isRetained := h.retention != nil && offset < h.head.start
+	invariant.Check(isRetained || h.holds(offset), "repl: a reader begins at %d of %d, %d are kept",
+		offset, h.offset, h.bytes)
 	b := h.head
 	for b.next.Load() != nil && b.end() <= offset {
 		b = b.next.Load()
 	}
 	r := &Reader{block: b, tail: &h.shared}
+	if isRetained {
+		r.catchUp = &catchUp{from: h.retention, backlogAt: b.start, goal: h.offset, copied: make([]byte, 0, catchUpBytes)}
+	}
 	r.at.Store(offset)
 	h.readers = append(h.readers, r)
 	return r
@@ -426,8 +437,13 @@ func (h *History) Read(offset int64) *Reader {
 // End releases the part of the backlog that r holds. It may be called more than once, and while r's goroutine is still
 // sending what Next returned.
 func (h *History) End(r *Reader) {
-	r.ended.Store(true)
-	h.dubious = max(h.dubious, r.at.Load())
+	if r.ended.Swap(true) {
+		return
+	}
+	at := r.at.Load() // From now on the reader gets no bytes but those that begin here.
+	for b := h.head; b != nil && b.start <= at; b = b.next.Load() {
+		b.isShared = b.isShared || at <= b.end()
+	}
 	h.readers = slices.DeleteFunc(h.readers, func(o *Reader) bool { return o == r })
 	h.trim()
 }

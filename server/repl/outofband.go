@@ -79,7 +79,7 @@ func (a *OutOfBandLog) Lend(parts ...[]byte) {
 
 // link appends data like write, but without a copy: the slice becomes a block.
 func (h *History) link(data []byte) {
-	b := &block{start: h.offset, data: data, isLent: true}
+	b := &block{start: h.offset, data: data, isShared: true}
 	b.used.Store(int64(len(data)))
 	h.tail.next.Store(b)
 	h.setTail(b)

@@ -14,7 +14,8 @@ const (
 	OutsideBacklog         // The requested offset is before the backlog, or after the end of the stream.
 )
 
-// Can decides whether a PSYNC with the given replication id and wire offset can be served from the backlog.
+// Can decides whether a PSYNC with the given replication id and wire offset can be served from the backlog, or from
+// the Retention.
 func (h *History) Can(id string, offset int64) Verdict {
 	switch {
 	case strings.EqualFold(id, h.id):
@@ -26,7 +27,7 @@ func (h *History) Can(id string, offset int64) Verdict {
 	switch {
 	case h.tail == nil:
 		return NoBacklog
-	case !h.holds(offset - 1):
+	case !h.reaches(offset - 1):
 		return OutsideBacklog
 	}
 	return Continue

@@ -7,16 +7,21 @@ import "sync/atomic"
 type Reader struct {
 	// at is the offset of the next byte to send.
 	at atomic.Int64
-	// block holds the next byte, or ends just before it.
+	// block holds the next byte that is in the backlog, or ends just before it.
 	block *block
 	tail  *atomic.Pointer[block]
 	ended atomic.Bool
+	// catchUp is nil if the reader has begun in the backlog.
+	catchUp *catchUp
 }
 
 // Next returns up to limit bytes from the reader's offset on, or nothing if it has caught up.
 func (r *Reader) Next(limit int) []byte {
 	at := r.at.Load()
 	for !r.ended.Load() {
+		if c := r.catchUp; c != nil && at < c.backlogAt {
+			return c.next(at, limit)
+		}
 		b := r.block
 		// Load next before used: a block with a successor is closed, so used is then final and no byte is skipped.
 		next := b.next.Load()
@@ -39,13 +44,17 @@ func (r *Reader) Sent(n int) { r.at.Add(int64(n)) }
 func (r *Reader) Offset() int64 { return r.at.Load() }
 
 // Behind returns how many bytes the reader has yet to send, and about how many blocks they take. The caller holds the
-// engine lock.
+// engine lock. What precedes the goal of a catch-up does not count, just as the snapshot of a full sync does not.
 func (r *Reader) Behind() (bytes, blocks int) {
 	t := r.tail.Load()
 	if t == nil {
 		return 0, 0
 	}
-	if bytes = int(t.end() - r.at.Load()); bytes > 0 {
+	at := r.at.Load()
+	if r.catchUp != nil {
+		at = max(at, r.catchUp.goal)
+	}
+	if bytes = int(t.end() - at); bytes > 0 {
 		blocks = 1 + bytes/len(t.data)
 	}
 	return bytes, blocks

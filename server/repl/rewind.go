@@ -70,7 +70,7 @@ func (h *History) Junction(l Leeway, accepted syncset.Number) (j Junction, ok bo
 			return Junction{Span: theirs, DB: AnyDB}, theirs.End >= l.From
 		case verdict == BeyondSecond:
 			j = Junction{Span: Span{h.id2, h.second - 1}, DB: h.fork.db, Set: h.fork.record.set}
-			return j, j.End >= l.From && h.holds(j.End) && h.fork.record.lineage() == l.Lineage
+			return j, j.End >= l.From && h.reaches(j.End) && h.fork.record.lineage() == l.Lineage
 		}
 	}
 	return j, false
@@ -105,6 +105,7 @@ func (h *History) truncate(offset int64) {
 	isHeld := h.holds(offset)
 	h.offset, h.kept = offset, KeepNothing
 	if !isHeld {
+		h.endRetention()
 		h.tail = nil
 		h.Activate()
 		return
