@@ -1,6 +1,8 @@
 package core
 
 import (
+	"slices"
+
 	"valkey/frontend/session"
 	"valkey/store/envelope"
 	"valkey/store/rdb"
@@ -55,8 +57,27 @@ const (
 // waitForOthers reports whether a diskless full sync should wait for more replicas to share its snapshot. With little
 // data it should not: a replica cannot take over while it waits, and that risk outweighs the cost of a second snapshot.
 // With no data at all it does wait, as the primary may have lost data that the replicas still have.
-func (w *World) waitForOthers() bool {
+func (p *Primary) waitForOthers() bool {
+	w := &p.w
+	if p.isUrgent() && w.DelaySeconds == usualDelay {
+		return false
+	}
 	return w.Keys == 0 || w.Bytes > quickBytesMax || w.SlowSave || w.DelaySeconds > usualDelay
+}
+
+// isUrgent reports whether a fleet without a spare waits for a snapshot to begin. A backup makes no spare.
+func (p *Primary) isUrgent() bool {
+	return p.w.LacksSpare && slices.ContainsFunc(p.followers, func(f *Follower) bool {
+		return f.waits() && (!f.RDBOnly || f.RDBChannel)
+	})
+}
+
+// overlaps reports whether the next snapshot runs beside a save or a rewrite, instead of after it. Cancelling those
+// would let a replica that keeps failing starve them.
+func (p *Primary) overlaps() bool {
+	w := &p.w
+	needsFile := !w.Diskless || slices.ContainsFunc(p.followers, func(f *Follower) bool { return f.waits() && !f.EOF })
+	return p.isUrgent() && w.MayOverlap && !w.Copying && !(w.Saving && needsFile)
 }
 
 // asked handles a replica's request for a full sync. The snapshot starts at once, or later, when other replicas may
@@ -66,14 +87,14 @@ func (p *Primary) asked(f *Follower) {
 	f.askedMs = p.now
 	p.followers = append(p.followers, f)
 	switch {
-	case w.Saving:
+	case w.Saving && !p.overlaps():
 		p.joinSave(f)
 	case w.Copying:
 		// Matched by Valkey's tests: the whole text.
 		p.note("Current BGSAVE has socket target. Waiting for next BGSAVE for SYNC")
-	case w.Diskless && f.EOF && w.DelaySeconds > 0 && w.waitForOthers():
+	case w.Diskless && f.EOF && w.DelaySeconds > 0 && p.waitForOthers():
 		p.note("The full sync waits repl-diskless-sync-delay for more replicas")
-	case w.Busy:
+	case w.Busy && !p.overlaps():
 		p.note("The full sync waits for another snapshot to end")
 	default:
 		p.start(wantsOf(f))
@@ -110,7 +131,7 @@ func (f *Follower) waits() bool { return f.State == session.ReplicaWaitStart && 
 // enough replicas have gathered.
 func (p *Primary) startPending() {
 	w := &p.w
-	if w.Busy {
+	if w.Busy && !p.overlaps() {
 		return
 	}
 	var want Wants
@@ -128,7 +149,7 @@ func (p *Primary) startPending() {
 		longest = max(longest, p.secondsSince(f.askedMs))
 	}
 	enough := w.Enough > 0 && waiting >= w.Enough
-	if waiting > 0 && (!w.Diskless || enough || longest >= w.DelaySeconds || !w.waitForOthers()) {
+	if waiting > 0 && (!w.Diskless || enough || longest >= w.DelaySeconds || !p.waitForOthers()) {
 		p.start(want)
 	}
 }

@@ -140,6 +140,7 @@ func (s *script) setWorld(w words) {
 		Timeout: w.number("timeout", 60), PingPeriod: w.number("ping", 1_000_000_000),
 		SavePoints: w.has("save-points"), Persistent: w.has("save-points"), RemoveFiles: w.has("remove-files"),
 		Backlog: w.has("backlog"), BacklogTTL: w.number("ttl", 0), Quiet: w.has("quiet"),
+		LacksSpare: w.has("no-spare"), MayOverlap: !w.has("modules"),
 	}
 }
 

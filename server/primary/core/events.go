@@ -8,8 +8,12 @@ type World struct {
 	Saving bool
 	// Copying is set while the snapshot of a diskless full sync is being made.
 	Copying bool
-	// Busy is set while no new snapshot can start: one is running, for whatever purpose, or a command has yielded.
+	// Busy is set while a snapshot is running, for whatever purpose, or a command has yielded.
 	Busy bool
+	// MayOverlap is set if an urgent snapshot could start all the same.
+	MayOverlap bool
+	// LacksSpare is set while one more fault would stop a strict fleet, which makes a replica's full sync urgent.
+	LacksSpare bool
 	// Replica is set if this server is itself a replica.
 	Replica bool
 
