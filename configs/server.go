@@ -220,6 +220,7 @@ type Server struct {
 	ReplThrottlingEnabled         bool
 	ReplBacklogSize               int64
 	ReplBacklogTtl                int64 // seconds; 0 never frees the backlog
+	ReplRetentionSeconds          int64
 	MinReplicasToWrite            int64
 	MinReplicasMaxLag             int64 // seconds
 	MinSyncReplicas               int64

@@ -116,7 +116,8 @@ func replicationTopic() topic {
 		{Name: "repl-diskless-sync", Flags: Debug, kind: yesno{def: true},
 			Doc: "Send a full sync directly to replicas, without writing a file."},
 		{Name: "repl-diskless-sync-delay", kind: number{5, 0, intMax, plain},
-			Doc: "Seconds to wait for more replicas before starting a diskless sync."},
+			Doc: "Seconds to wait for more replicas before starting a diskless sync. At the default, a strict " +
+				"primary without a spare replica does not wait."},
 		{Name: "repl-diskless-sync-max-replicas", kind: number{0, 0, intMax, plain},
 			Doc: "Number of waiting replicas that starts a diskless sync early; 0 always waits the full delay."},
 		{Name: "repl-diskless-load", Flags: Debug | DenyLoading,
@@ -142,6 +143,9 @@ func replicationTopic() topic {
 			Doc: "Size of the backlog that lets a replica reconnect without a full sync."},
 		{Name: "repl-backlog-ttl", kind: number{3600, 0, longMax, plain},
 			Doc: "Seconds without any replica after which the backlog is freed; 0 never frees it."},
+		{Name: "repl-retention-seconds", Flags: Own, kind: number{900, 0, intMax, plain},
+			Doc: "In strict mode, seconds for which the stream is retained in spare memory for a server that has left " +
+				"the in-sync set, so that it returns without a full sync. 0 retains nothing beyond the backlog."},
 		{Name: "min-replicas-to-write", Alias: "min-slaves-to-write", kind: number{0, 0, intMax, plain},
 			Doc: "Refuse writes unless this many replicas are within min-replicas-max-lag; 0 disables the check."},
 		{Name: "min-replicas-max-lag", Alias: "min-slaves-max-lag", kind: number{10, 0, intMax, plain},

@@ -162,6 +162,7 @@ func New(o Options) (*Server, error) {
 		Config: c, Engine: s.engine, Storage: &s.storage, FS: s.fs, Log: s.log, Wake: s.loops.Wake, Pause: &s.pause,
 		Awaited: func() bool { return s.awaitsReplicas() || s.uploads.HoldsWrites() }, Users: &s.users,
 		Sessions: &s.sessions.Protector, LacksSet: s.strict.LacksSet, AcceptedSet: s.strict.AcceptedSet,
+		LacksSpare: s.strict.LacksSpare,
 	})
 	s.uploads.Open(&s.storage, s.primary.DropAll)
 	book := &names.Book{Warn: func(address string) { s.log.Warn().Str("peer", address).Msg(names.Warning) }}
@@ -178,7 +179,7 @@ func New(o Options) (*Server, error) {
 		Config: c, Engine: s.engine, Storage: &s.storage, FS: s.fs, Log: s.log, RunID: s.facts.RunID,
 		Promote: s.promote, Introduce: s.replica.Introduce, Detach: s.replica.Detach, Running: s.runningSession,
 		IsStarved: s.health.pulse.isStarved, IsDiskFull: s.health.isDiskFull,
-		Reconfigured: s.fitProcs,
+		Reconfigured: s.fitProcs, GuardMemory: s.heap.headroom.Guard,
 	}); err != nil {
 		return nil, err
 	}

@@ -17,7 +17,7 @@ const (
 	ReplicaSendBulk                        // is being sent its snapshot file
 	ReplicaOnline                          // follows the stream
 	ReplicaTransmitted                     // wanted only the snapshot, and has it
-	ReplicaLoads                           // follows the stream while its snapshot still arrives on another connection
+	ReplicaLoads                           // gets the stream, but is in a dual-channel sync or a catch-up
 )
 
 var replicaStates = [...]string{
@@ -56,6 +56,8 @@ type Replica struct {
 	// HasReceipts says that the replica holds receipts: records of which session requests have run. A full sync would
 	// erase them.
 	HasReceipts bool
+	// CatchesUp says that the replica can resume from before the backlog, and calls its link down until it has caught up.
+	CatchesUp bool
 	// Leeway is the capability by which the replica offers to resume before its offset, until its first PSYNC.
 	Leeway string
 	// TakesStale says that the client accepts a snapshot from a replica whose link is down, if no stream is to follow it.

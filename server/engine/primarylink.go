@@ -26,6 +26,8 @@ type PrimaryLink struct {
 	HasOffset bool
 	// Offset is the replication offset that has been executed, and ReadOffset the one that has been received.
 	Offset, ReadOffset int64
+	// CatchesUp is true if what the replica is syncing is the stream that it has missed, and not a snapshot.
+	CatchesUp bool
 
 	// Syncing is true while a full sync is being received.
 	Syncing bool

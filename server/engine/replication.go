@@ -57,6 +57,8 @@ type StrictStatus struct {
 	LeaseMs int64
 	// Committed is the offset up to which every member of the in-sync set has the stream.
 	Committed int64
+	// Retained is how many bytes of the stream are kept for absent servers, beyond the backlog.
+	Retained int64
 	// Obstacle says why a primary does not serve. It is empty if the primary serves.
 	Obstacle string
 	Illness  outlook.Illness

@@ -68,6 +68,12 @@ func (s *Storage) loadsBeside() bool {
 	return libraries == nil || libraries.LoadsBeside()
 }
 
+// SnapshotsMayOverlap reports whether a snapshot may begin while another runs. C modules are told when one begins and
+// ends, and expect one at a time.
+func (s *Storage) SnapshotsMayOverlap() bool {
+	return engine.Feature[Libraries](&s.engine.Parts) == nil
+}
+
 // Replace performs the load of a full sync: it replaces the data by c. A failure leaves the old data, or an empty
 // server if the old data had already been dropped. Replace takes the engine lock itself, for short periods.
 func (s *Storage) Replace(c *Copy) error {

@@ -38,6 +38,8 @@ type Options struct {
 	Awaited func() bool
 	// LacksSet reports whether the server is a strict primary that has not been given an in-sync set.
 	LacksSet func() bool
+	// LacksSpare reports whether the server is a strict primary whose in-sync set cannot do without any member.
+	LacksSpare func() bool
 	// AcceptedSet returns the number of the in-sync set that the server waits to lead, or zero.
 	AcceptedSet func() syncset.Number
 	Users       Users
@@ -145,6 +147,11 @@ func (p *Primary) pull() {
 		if f.reader.Offset() < p.grownTo {
 			p.Engine.Front.CheckOutput(cl)
 		}
+		if f.reader.IsLost() {
+			p.Log.Info().Str("replica", f.Name).Msg("Closing the link to a replica, as what it has missed is no longer retained")
+			p.Engine.Front.Kill(cl)
+			continue
+		}
 		if cl.CloseASAP {
 			p.releaseReservation(cl.ID)
 		}
@@ -180,6 +187,7 @@ func (p *Primary) world() core.World {
 	w := core.World{
 		Saving: s.Running(persist.Save), Copying: s.Running(persist.Sync), Busy: s.Running() || e.Busy(),
 		Replica: e.States.Any(state.Replica), Loading: s.Loading(),
+		LacksSpare: p.LacksSpare(), MayOverlap: s.SnapshotsMayOverlap() && !e.Busy(),
 		Keys: s.Keys(), Bytes: int64(e.Store.Used()), SlowSave: c.RdbKeySaveDelay != 0,
 		Diskless: c.ReplDisklessSync, DelaySeconds: c.ReplDisklessSyncDelay, Enough: c.ReplDisklessSyncMaxReplicas,
 		Timeout: c.ReplTimeout, PingPeriod: c.ReplPingReplicaPeriod,

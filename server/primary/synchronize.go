@@ -1,6 +1,7 @@
 package primary
 
 import (
+	"fmt"
 	"strings"
 
 	"valkey/frontend/netloop"
@@ -97,7 +98,7 @@ func (p *Primary) resumption(cl *session.Client, y engine.Sync) (reply string, o
 	leeway, mayRewind := repl.ParseLeeway(r.Leeway)
 	r.Leeway = "" // The second PSYNC of a dual-channel sync is about the snapshot.
 	if mayRewind && h.Can(y.ID, y.Offset) != repl.Continue {
-		if j, found := h.Junction(leeway, p.AcceptedSet()); found {
+		if j, found := h.Junction(leeway, p.AcceptedSet()); found && p.mayBeginAt(r, j.End+1) {
 			return "+REWIND " + h.ID() + " " + j.String(), j.End + 1, true
 		}
 	}
@@ -108,11 +109,21 @@ func (p *Primary) resumption(cl *session.Client, y engine.Sync) (reply string, o
 	return reply, y.Offset, p.goesOn(cl, y)
 }
 
+// mayBeginAt reports whether r may get the stream from a wire offset on. Beyond the backlog that takes a catch-up: any
+// other replica would pass for being in sync while it is far behind.
+func (p *Primary) mayBeginAt(r *session.Replica, offset int64) bool {
+	return offset >= p.history.First() || r.CatchesUp
+}
+
 // goesOn reports whether a replica can resume with a partial resync. If it cannot, goesOn logs why.
 func (p *Primary) goesOn(cl *session.Client, y engine.Sync) bool {
 	h, log := p.history, p.Log
 	second, upTo := h.Second()
-	switch h.Can(y.ID, y.Offset) {
+	verdict := h.Can(y.ID, y.Offset)
+	if verdict == repl.Continue && !p.mayBeginAt(cl.Replica, y.Offset) {
+		verdict = repl.OutsideBacklog
+	}
+	switch verdict {
 	case repl.Continue:
 		return true
 	case repl.OtherHistory:
@@ -145,19 +156,22 @@ func (p *Primary) goesOn(cl *session.Client, y engine.Sync) bool {
 // resume accepts a partial resync from offset, which counts from 1 as on the wire. No SELECT is needed, since the
 // replica knows which database is selected there.
 func (p *Primary) resume(f *follower, reply string, offset int64) {
+	catchesUp := offset < p.history.First()
+	if catchesUp {
+		f.outlet.Say(fmt.Sprintf("+CATCHUP %d\r\n", p.history.Offset()))
+	}
 	f.outlet.Say(reply + "\r\n")
 	f.reader = p.history.Read(offset - 1)
 	p.feedStream(f)
 	f.conn.Pull()
 	state := session.ReplicaOnline
-	if p.joined(f.RDBClient) {
+	if p.joined(f.RDBClient) || catchesUp {
 		state = session.ReplicaLoads
 	}
 	p.Engine.Repl.Add(f.client, state)
 	p.Engine.Stats.PartialSyncs++
 	p.step(core.Resumed{F: &f.Follower})
-	behind, _ := f.reader.Behind()
-	p.Log.Info().Str("replica", f.Name).Int("bytes", behind).Int64("offset", offset).
+	p.Log.Info().Str("replica", f.Name).Int64("bytes", p.history.Offset()+1-offset).Int64("offset", offset).
 		Msg("A replica resumes from the backlog")
 }
 

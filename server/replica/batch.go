@@ -36,7 +36,7 @@ func (f *primaryLink) batch(do func() error) error {
 	r, g := f.r, &f.gathered
 	r.Storage.Lock(false)
 	start := r.Engine.Front.Monotonic()
-	gathers := r.Config.Appendfsync != configs.FsyncAlways && r.Config.MinSyncReplicas == 0
+	gathers := r.Config.Appendfsync != configs.FsyncAlways && r.Config.MinSyncReplicas == 0 || f.catchUp != nil
 	g.unwritten.Store(gathers) // Set before do advances the offset, which another goroutine may acknowledge at once.
 	err := errReplaced
 	if r.primary == f {

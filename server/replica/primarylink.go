@@ -81,6 +81,12 @@ type primaryLink struct {
 	// strict-mode acknowledgement.
 	awaitsUsers bool
 	receipts    receipting
+
+	// catchUp is nil unless the latest stream is a catch-up that has not reached its goal. Only the link's goroutine
+	// changes it, which therefore reads it without the lock.
+	catchUp *core.CatchUp
+	// shunsCatchUp is set from a catch-up that was too slow until the link is up. Only the link's goroutine uses it.
+	shunsCatchUp bool
 }
 
 // run connects to the primary again and again, until the server stops following it.
@@ -232,6 +238,7 @@ func (f *primaryLink) introduce(l *link.Link) (who link.Introduction, err error)
 		}
 		if f.core.Resumes() {
 			who.ID, who.Offset = r.history.ID(), r.history.Offset()
+			who.CatchUp = c.MinSyncReplicas > 0 && !f.shunsCatchUp
 			if leeway, ok := r.history.Leeway(); ok {
 				who.Leeway = leeway.String()
 			}
@@ -252,13 +259,14 @@ func (f *primaryLink) answered(a link.Answer) error {
 			h(a.Verdict != link.Legacy && a.Verdict != link.Later)
 		}
 		f.answer, f.copyBytes = a, 0
+		f.catchUp = nil
 		f.copied.Store(0)
 		if a.Junction != "" {
 			if err := f.rewind(a.Junction); err != nil {
 				return err
 			}
 		}
-		ev := core.Answered{Place: core.Position{ID: a.ID, Offset: a.Offset}}
+		ev := core.Answered{Place: core.Position{ID: a.ID, Offset: a.Offset}, CatchesUp: a.Goal != 0}
 		switch a.Verdict {
 		case link.Continue:
 			ev.Verdict = core.GoOn

@@ -296,6 +296,10 @@ func (r *Replica) Link() *engine.PrimaryLink {
 		Syncing: state == core.Sync, SyncTotal: f.copyBytes, SyncRead: f.copied.Load(), LastSyncMs: r.lastSyncMs,
 		Unloadable: r.unloadable,
 	}
+	if c := f.catchUp; c != nil && p.Syncing {
+		p.CatchesUp, p.SyncTotal = true, c.Goal-c.From
+		p.SyncRead = min(r.history.Offset(), c.Goal) - c.From
+	}
 	if p.Up {
 		p.Executed, p.Came = f.link.Progress()
 	}

@@ -39,6 +39,9 @@ func (f *primaryLink) begin(l *link.Link) error {
 		f.idle = max(f.idle, r.history.StrictIdle())
 		f.noteSource()
 		f.renegotiate()
+		if f.answer.Goal != 0 {
+			f.beginCatchUp()
+		}
 		defer e.Observers.Announce(observe.Announcement{Kind: observe.LinkUp})
 		return f.step(core.Streams{})
 	})
@@ -97,6 +100,10 @@ func (f *primaryLink) executeCommands(l *link.Link, b *link.Batch) error {
 	for at, done := 0, 0; at < len(b.Commands); {
 		var blocked, ack bool
 		var v syncAck
+		var began time.Time
+		if f.catchUp != nil {
+			began = time.Now()
+		}
 		if err := f.batch(func() error {
 			if f.r.Engine.ClosedForMemory(f.client) {
 				return store.ErrNoMemory
@@ -130,6 +137,11 @@ func (f *primaryLink) executeCommands(l *link.Link, b *link.Batch) error {
 		if ack {
 			l.Acknowledge() // Acknowledge only now that f.batch has committed the AOF.
 		}
+		if f.catchUp != nil {
+			if err := f.stepCatchUp(l, began); err != nil {
+				return err
+			}
+		}
 		if blocked {
 			if err := f.waitForClient(); err != nil {
 				return err
@@ -141,9 +153,12 @@ func (f *primaryLink) executeCommands(l *link.Link, b *link.Batch) error {
 
 // caughtUp marks the link as up once the replica has executed all that was buffered, and starts the acknowledgements.
 func (f *primaryLink) caughtUp(l *link.Link) error {
+	if f.catchUp != nil {
+		return nil
+	}
 	var v syncAck
 	err := f.locked(func() error {
-		f.live = true
+		f.live, f.shunsCatchUp = true, false
 		if f.awaitsUsers { // The primary may send its users only after the first acknowledgement.
 			return nil
 		}
@@ -170,7 +185,7 @@ type syncAck struct {
 }
 
 func (f *primaryLink) syncAck() syncAck {
-	if f.core.Legacy() || f.awaitsUsers {
+	if f.core.Legacy() || f.awaitsUsers || f.catchUp != nil {
 		return syncAck{}
 	}
 	v := syncAck{offset: f.r.history.Offset(), synced: f.r.Storage.KeepsAll()}

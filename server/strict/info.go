@@ -15,7 +15,7 @@ func (m *Mode) Status() *engine.StrictStatus {
 	r := m.rules.Report(m.data(), m.now)
 	s := &engine.StrictStatus{
 		State: string(r.State), Set: r.Last.Number.String(), Members: members(r.Last),
-		LeaseMs: m.rules.LeaseLeft(m.now).Milliseconds(), Committed: m.rules.Committed(),
+		LeaseMs: m.rules.LeaseLeft(m.now).Milliseconds(), Committed: m.rules.Committed(), Retained: m.retainer.bytes(),
 	}
 	s.Illness, _ = m.Illness()
 	s.Covered = m.rules.AwaitsSuccessor(m.now)

@@ -21,6 +21,7 @@ func (m *Mode) Grant(l *link.Link) (run string, lease time.Duration) {
 	}
 	now, run := sinceBoot(), m.history.Holder().Run
 	m.recorded()
+	m.retainer.follow(now)
 	m.answerBeats(l, run)
 	lease = m.rules.Acknowledge(m.data(), m.answers.lease(now), now)
 	m.history.Keep(m.answers.uncommitted(now))

@@ -1,6 +1,7 @@
 package strict
 
 import (
+	"context"
 	"sync/atomic"
 	"time"
 
@@ -46,6 +47,8 @@ type Options struct {
 	IsStarved func() bool
 	// IsDiskFull reports whether the AOF is about to find its disk full.
 	IsDiskFull func() bool
+	// GuardMemory is [shell.Headroom.Guard].
+	GuardMemory func(ctx context.Context, release func())
 }
 
 // Mode is strict mode in one server, whether it is on or off. Callers of its methods must hold the engine lock.
@@ -74,6 +77,8 @@ type Mode struct {
 	// illnessWarningAt is the earliest time at which the log may name an illness again.
 	illnessWarningAt time.Duration
 
+	retainer retainer
+
 	beats beats
 	// answers is nil unless the server is a replica that follows a stream in strict mode.
 	answers *answers
@@ -89,6 +94,7 @@ type Mode struct {
 func (m *Mode) Open(o Options) error {
 	m.Options = o
 	m.history = o.Engine.History
+	m.retainer.Options = &m.Options
 	m.beats.running, m.beats.isStarved = o.Running, o.IsStarved
 	m.beats.activities = o.Engine.Activities
 	m.barrier = barrier.Attach(o.Engine)
@@ -260,6 +266,7 @@ var wireProbe = resp.AppendCommand(nil, "PING")
 // that a FAILOVER is waiting for its target.
 func (m *Mode) Step(nowMs clock.Instant, handingOver bool) (nextMs clock.Instant) {
 	m.notePresence()
+	m.retainer.expire(m.now)
 	if m.unsynced > 0 {
 		m.sendSynced()
 	}
@@ -326,6 +333,7 @@ func (m *Mode) lead() (wait time.Duration) {
 	}
 	m.record(x)
 	m.recorded()
+	m.retainer.follow(m.now)
 	if m.Storage.KeepsAll() {
 		m.unsynced = m.history.Offset()
 	}
@@ -427,6 +435,11 @@ func (m *Mode) Release(ended syncset.Number) {
 
 // LacksSet reports whether the server is a primary in strict mode that has been given no in-sync set.
 func (m *Mode) LacksSet() bool { return m.on && m.rules.State() == syncset.Idle }
+
+// LacksSpare reports whether the server is a primary in strict mode whose in-sync set cannot do without any member.
+func (m *Mode) LacksSpare() bool {
+	return m.on && !m.following() && len(m.history.Record().Replicas()) <= int(m.Config.MinSyncReplicas)
+}
 
 // Awaited reports whether the server has accepted an in-sync set, but does not lead it yet.
 func (m *Mode) Awaited() bool { return m.rules.State() == syncset.Waiting }

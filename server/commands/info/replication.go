@@ -29,7 +29,7 @@ func copying(name string, value func(*reading) any) field {
 	}}
 }
 
-// receiving returns a field that is shown only on a replica during a full sync.
+// receiving returns a field that is shown only on a replica during a full sync or a catch-up.
 func receiving(name string, value func(*reading) any) field {
 	return copying(name, func(r *reading) any {
 		if !r.repl.Primary.Syncing {
@@ -73,6 +73,7 @@ var replicaFields = []field{
 	receiving("master_sync_last_io_seconds_ago", func(r *reading) any {
 		return secondsSince(r, r.repl.Primary.SyncLastIOMs)
 	}),
+	receiving("replica_catching_up", func(r *reading) any { return report.Unless(!r.repl.Primary.CatchesUp, 1) }),
 	copying("master_link_down_since_seconds", func(r *reading) any {
 		if r.repl.Primary.Up {
 			return nil
@@ -132,6 +133,7 @@ var strictFields = []field{
 	strict("sync_members", func(_ *reading, s *engine.StrictStatus) any { return s.Members }),
 	strict("sync_lease_ms", func(_ *reading, s *engine.StrictStatus) any { return s.LeaseMs }),
 	strict("sync_committed_offset", func(_ *reading, s *engine.StrictStatus) any { return s.Committed }),
+	strict("sync_retained_bytes", func(_ *reading, s *engine.StrictStatus) any { return s.Retained }),
 	strict("sync_held_clients", func(r *reading, _ *engine.StrictStatus) any { return barrier.Of(r.Parts).Holding() }),
 	strict("sync_throttled_clients", func(r *reading, _ *engine.StrictStatus) any {
 		return barrier.Of(r.Parts).Throttled()
@@ -224,7 +226,7 @@ func appendFollower(b []byte, e *engine.Parts, i int, c *session.Client) []byte 
 	switch {
 	case rep.RDBChannel:
 		kind = "rdb-channel"
-	case rep.State == session.ReplicaLoads:
+	case rep.State == session.ReplicaLoads && rep.RDBClient != 0:
 		kind = "main-channel"
 	}
 	return fmt.Appendf(b, "slave%d:ip=%s,port=%d,state=%s,offset=%d,lag=%d,type=%s\r\n", i, engine.ReplicaAddress(c),

@@ -195,6 +195,8 @@ func capability(c *engine.Call, r *session.Replica, word []byte) {
 		r.TakesSlowCalls = true
 	case "stream-watch":
 		r.WatchesStream = true
+	case "catch-up":
+		r.CatchesUp = true
 	case "receipts":
 		r.TakesReceipts = true
 	case "has-receipts":

@@ -38,6 +38,8 @@ type Introduction struct {
 	Offset int64
 	// Leeway is the REPLCONF capability that offers to resume before Offset, or empty; see repl.Leeway.
 	Leeway string
+	// CatchUp offers to resume even from before the primary's backlog; see Answer.Goal.
+	CatchUp bool
 	// Failover sends PSYNC FAILOVER: this server was the primary, and asks the other to take over.
 	Failover bool
 	// Ended is used only with Failover. It is the number of the in-sync set whose primary this server has ceased to be, or
@@ -111,6 +113,8 @@ type Answer struct {
 	DB int
 	// Junction, unless empty, is the repl.Junction to which the replica must rewind before the stream resumes.
 	Junction string
+	// Goal, unless 0, makes the resumption a catch-up: the stream up to this offset stands for the snapshot of a full sync.
+	Goal int64
 
 	// clientID is the primary's client id for the second connection, under which it reserves the stream.
 	clientID string
@@ -135,6 +139,8 @@ type Handshake struct {
 	// awaits lists the commands whose replies are still to come, in order.
 	awaits []question
 	offer  Offer
+	// goal is the offset in the line +CATCHUP, which may precede the reply to PSYNC.
+	goal int64
 	// redis is set if the primary rejects REPLCONF version, as Redis does.
 	redis bool
 }
@@ -254,6 +260,9 @@ func (h *Handshake) introduce() []byte {
 	if who.HasReceipts {
 		capabilities = append(capabilities, "capa", "has-receipts")
 	}
+	if who.CatchUp {
+		capabilities = append(capabilities, "capa", "catch-up")
+	}
 	if who.Leeway != "" {
 		capabilities = append(capabilities, "capa", who.Leeway)
 	}
@@ -318,14 +327,22 @@ func (h *Handshake) verdict(line string) (Step, error) {
 			}
 		}
 		return Step{Answer: a, Note: "The primary names no history with its full copy: " + line}, nil
+	case len(words) == 2 && words[0] == "+CATCHUP" && h.who.CatchUp:
+		goal, err := strconv.ParseInt(words[1], 10, 64)
+		if err != nil {
+			return Step{}, fmt.Errorf("not the goal of a catch-up: %q", line)
+		}
+		h.goal, h.awaits = goal, append(h.awaits, askSync)
+		return Step{}, nil
 	case strings.HasPrefix(line, "+CONTINUE"):
-		a := Answer{Verdict: Continue}
+		a := Answer{Verdict: Continue, Goal: h.goal}
 		if len(words) == 2 && len(words[1]) == idBytes {
 			a.ID = words[1]
 		}
 		return Step{Answer: a}, nil
 	case len(words) > 2 && words[0] == "+REWIND" && len(words[1]) == idBytes:
-		return Step{Answer: Answer{Verdict: Continue, ID: words[1], Junction: strings.Join(words[2:], " ")}}, nil
+		a := Answer{Verdict: Continue, ID: words[1], Junction: strings.Join(words[2:], " "), Goal: h.goal}
+		return Step{Answer: a}, nil
 	case strings.HasPrefix(line, "+DUALCHANNELSYNC"):
 		if !h.who.DualChannel {
 			return Step{}, errUnaskedChannel

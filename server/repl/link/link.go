@@ -245,6 +245,9 @@ func (l *Link) Ask(who Introduction) (Answer, error) {
 	h := NewHandshake(who)
 	a, err := l.talk(l.main, h)
 	l.offer, l.redis = h.offer, h.redis
+	if a.Goal != 0 {
+		l.phase.Store(phaseLoading)
+	}
 	return a, l.cause(err)
 }
 

@@ -160,6 +160,9 @@ func (r *Replica) answered(ev Answered) {
 	case ev.Verdict == GoOn:
 		// Matched by Valkey's tests: "Successful partial resynchronization".
 		r.note("Successful partial resynchronization: the stream resumes")
+		if ev.CatchesUp {
+			r.state = Sync
+		}
 		if ev.Place.ID == "" || ev.Place.ID == r.own.ID {
 			r.do(Resume{})
 			return

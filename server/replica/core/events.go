@@ -16,6 +16,8 @@ type (
 		Verdict Verdict
 		// Place is the position of the snapshot in the replication stream. For a partial resync (GoOn) only its ID is used.
 		Place Position
+		// CatchesUp is set if a partial resync is a CatchUp.
+		CatchesUp bool
 	}
 	// Opened says that the header of the snapshot has been read, and what that tells about the primary.
 	Opened struct {
