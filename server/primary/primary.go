@@ -136,6 +136,7 @@ func (p *Primary) Feed(nowMs clock.Instant, quiet bool) (nextMs clock.Instant) {
 
 // pull tells every replica's connection to send what is new in the stream, and enforces the output limits.
 func (p *Primary) pull() {
+	p.dropStragglers()
 	// Backward, as a replica may be removed during the loop.
 	for _, cl := range slices.Backward(p.Engine.Repl.Replicas()) {
 		f := followerOf(cl)
