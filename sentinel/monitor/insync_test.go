@@ -56,6 +56,9 @@ func TestOnlyAReplicaThatIsInSyncOrCouldResumeCounts(t *testing.T) {
 		"an idle, full disk":   {script{serverC: tells + "refusal=MISCONF"}, false, "cannot write to its disk"},
 		"linked between syncs": {script{serverC: tells + "relapses=true"}, false, "needs one full sync after another"},
 		"no AOF":               {script{serverC: tells + "unlogged=true"}, false, "acknowledges nothing"},
+		"in a catch-up": {
+			script{serverC: unlinked + withinBacklog + "\r\nreplica_catching_up:1"}, false, "is still catching up",
+		},
 		"stuck": {
 			script{serverA: acknowledged("offset=499,lag=0"), serverC: withinBacklog}, false, "does not execute",
 		},

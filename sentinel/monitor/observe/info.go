@@ -90,8 +90,8 @@ type Status struct {
 	acks []ack
 	// backlogStart is the offset of the first byte in the replication backlog.
 	backlogStart uint64
-	// Syncing is set for a replica that is in a full sync.
-	Syncing bool
+	// Syncing is set for a replica that is in a full sync, or in a catch-up, which also sets CatchesUp.
+	Syncing, CatchesUp bool
 	// Stopping is set for a primary that asks for a hand-over before it shuts down.
 	Stopping bool
 	// badReplica says what is wrong with a replica's line that was ignored; "" if none was.
@@ -188,6 +188,8 @@ func (i *Info) readLine(key, value string) {
 		i.LinkUp = value == "up"
 	case "master_sync_in_progress":
 		i.Syncing = value == "1"
+	case "replica_catching_up":
+		i.CatchesUp = value == "1"
 	case "slave_priority":
 		i.Priority, _ = strconv.Atoi(value)
 	case "replica_keeps_data_seconds":

@@ -32,6 +32,8 @@ func (r *Rehearsal) whyNotInSync(s, leader *observe.Server) string {
 		return fault
 	case s.Profile.DiskHangs && !leader.IsPrimary():
 		return "has a disk that hangs"
+	case s.CatchesUp && !r.owner.IsSound(s):
+		return "is still catching up with the writes that it has missed"
 	case wouldExit:
 		return "cannot write to its disk"
 	case s.Streams(), r.owner.IsSound(s), mayConnect && s.CouldResumeFrom(leader):
