@@ -37,6 +37,7 @@ type options struct {
 	share             part.Part
 	parallel          int
 	list, resume      bool
+	full              bool
 }
 
 func main() {
@@ -51,6 +52,7 @@ func main() {
 	flag.IntVar(&o.parallel, "parallel", sitesPerCore*runtime.NumCPU(), "our fleets that run at once, beside stock's")
 	flag.BoolVar(&o.list, "list", false, "print the cells, and run nothing")
 	flag.BoolVar(&o.resume, "resume", false, "take the results of -bin from the cache too, if it has not changed")
+	flag.BoolVar(&o.full, "full", false, "fill maxmemory first, which takes 1.5 GB for each fleet")
 	logging.Disable()
 	debug.SetGCPercent(400)
 	os.Exit(lab.Main("faults", func(ctx context.Context) error { return run(ctx, o) }))
@@ -115,6 +117,9 @@ func newExaminer(ctx context.Context, o options) (examiner, error) {
 		s, err := newSubject(ctx, given.name, given.folder, files)
 		if err != nil {
 			return e, err
+		}
+		if o.full {
+			s.isFull, s.server = true, s.server+ballastLines
 		}
 		results, err := newRunner(s, o, given.sites)
 		if err != nil {

@@ -15,7 +15,7 @@ import (
 var trialSources = []string{
 	"testenv/lab/*.go", "testenv/traffic/*.go", "testenv/faults/checks.go", "testenv/faults/clients.go",
 	"testenv/faults/machine.go", "testenv/faults/site.go", "testenv/faults/start.go", "testenv/faults/strikes.go",
-	"testenv/faults/table.go", "testenv/faults/trial.go",
+	"testenv/faults/table.go", "testenv/faults/trial.go", "testenv/faults/ballast.go",
 }
 
 // runner tries one subject, and caches the results for as long as its programs, its settings and the trials stay the

@@ -31,6 +31,11 @@ func (s *site) start(ctx context.Context) error {
 	if err := testenv.PollEvery(ctx, testenv.Patience, lookEvery, s.arrange); err != nil {
 		return err
 	}
+	if s.subject.isFull {
+		if err := s.fill(); err != nil {
+			return err
+		}
+	}
 	return lab.Each([]*machine{s.application, s.producers}, (*machine).start)
 }
 

@@ -21,6 +21,8 @@ type subject struct {
 	name, folder     string
 	server, sentinel string
 	frontOptions     []string
+	// isFull is set if ballast fills maxmemory.
+	isFull bool
 }
 
 // newSubject gives our programs the shipped files with exactly once, and the last release the lines of those that it
