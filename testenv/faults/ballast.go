@@ -11,26 +11,23 @@ import (
 // With -full, ballast fills maxmemory before the clients begin. It has deadlines and is never used again, so it is what
 // their writes evict.
 const (
-	ballastLines = "maxmemory-policy volatile-lru\n"
-	ballastBytes = 16 << 10
+	ballastLines   = "maxmemory-policy volatile-lru\n"
+	ballastBytes   = 16 << 10
+	ballastPerCall = 128
+	ballastScript  = `for n = ARGV[1], ARGV[2] do
+		server.call('SETRANGE', 'ballast:' .. n, ARGV[3], 'x')
+		server.call('EXPIRE', 'ballast:' .. n, 86400)
+	end`
 )
 
 // fill writes ballast to the primary. Zeros keep the stream and the dumps small, so that a cell takes little longer.
 func (s *site) fill() error {
 	first := s.view.Servers[0]
-	c, err := first.Dial(testenv.Patience)
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	const perTrip, day = 256, 86400
-	for from := 0; from < maxmemoryBytes/ballastBytes; from += perTrip {
-		var commands [][]any
-		for n := range perTrip {
-			key := fmt.Sprint("ballast:", from+n)
-			commands = append(commands, []any{"SETRANGE", key, ballastBytes - 1, "x"}, []any{"EXPIRE", key, day})
+	for from := 0; from < maxmemoryBytes/ballastBytes; from += ballastPerCall {
+		_, err := ha.Ask(first, testenv.Patience, "EVAL", ballastScript, 0, from, from+ballastPerCall-1, ballastBytes-1)
+		if err != nil {
+			return fmt.Errorf("filling maxmemory: %w", err)
 		}
-		c.Pipeline(commands...)
 	}
 	stats, err := ha.Info(first, "stats")
 	if err == nil && stats["evicted_keys"] == "0" {
