@@ -9,12 +9,13 @@ import (
 )
 
 // With -full, ballast fills maxmemory before the clients begin. It has deadlines and is never used again, so it is what
-// their writes evict.
+// their writes evict. Among their keys it would delay the search for expired ones, so it has its own database.
 const (
 	ballastLines   = "maxmemory-policy volatile-lru\n"
 	ballastBytes   = 16 << 10
 	ballastPerCall = 128
-	ballastScript  = `for n = ARGV[1], ARGV[2] do
+	ballastScript  = `server.call('SELECT', 9)
+	for n = ARGV[1], ARGV[2] do
 		server.call('SETRANGE', 'ballast:' .. n, ARGV[3], 'x')
 		server.call('EXPIRE', 'ballast:' .. n, 86400)
 	end`
