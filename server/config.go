@@ -90,6 +90,14 @@ func (s *Server) fitProcs() {
 	shell.FitProcs(waiters, s.loops.Affinity())
 }
 
+// changeMode prepares the process for a new min-sync-replicas. note is Options.NoteMode.
+func (s *Server) changeMode(note func(strict bool)) {
+	s.fitProcs()
+	if note != nil {
+		note(s.config.MinSyncReplicas > 0)
+	}
+}
+
 // setLoops applies io-threads: it sets how many event loops share the clients that connect from now on.
 func (s *Server) setLoops() error {
 	s.fitProcs()

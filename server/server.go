@@ -50,6 +50,8 @@ type Options struct {
 	Title *shell.Title
 	// FS is the file system for the data files; nil means the operating system's.
 	FS vfs.FS
+	// NoteMode, if not nil, is called under the engine lock before a CONFIG SET of min-sync-replicas takes effect.
+	NoteMode func(strict bool)
 
 	// Libraries is nil in the static build, which cannot load shared libraries.
 	Libraries AttachLibraries
@@ -179,7 +181,7 @@ func New(o Options) (*Server, error) {
 		Config: c, Engine: s.engine, Storage: &s.storage, FS: s.fs, Log: s.log, RunID: s.facts.RunID,
 		Promote: s.promote, Introduce: s.replica.Introduce, Detach: s.replica.Detach, Running: s.runningSession,
 		IsStarved: s.health.pulse.isStarved, IsDiskFull: s.health.isDiskFull,
-		Reconfigured: s.fitProcs, GuardMemory: s.heap.headroom.Guard,
+		Reconfigured: func() { s.changeMode(o.NoteMode) }, GuardMemory: s.heap.headroom.Guard,
 	}); err != nil {
 		return nil, err
 	}

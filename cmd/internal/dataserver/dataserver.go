@@ -5,6 +5,7 @@ import (
 	"context"
 	"os"
 
+	"valkey/cmd/internal/backoff"
 	"valkey/cmd/internal/program"
 	"valkey/cmd/internal/setup"
 	"valkey/configs"
@@ -20,9 +21,9 @@ func Main(attach server.AttachLibraries) int {
 		return setup.Main(os.Args[2:])
 	}
 	build := version.Commit()
-	serve := func(ctx context.Context, c *configs.Config, title *shell.Title) error {
+	serve := func(ctx context.Context, c *configs.Config, title *shell.Title, run *backoff.Run) error {
 		s, err := server.New(server.Options{
-			Config: c, Version: program.Version, Build: build, Title: title, Libraries: attach,
+			Config: c, Version: program.Version, Build: build, Title: title, Libraries: attach, NoteMode: run.NoteMode,
 		})
 		if err != nil {
 			return err

@@ -8,12 +8,15 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/signal"
 	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
+	"time"
 
 	"valkey/cli/manual"
+	"valkey/cmd/internal/backoff"
 	"valkey/cmd/internal/pages"
 	"valkey/configs"
 	"valkey/frontend/shell"
@@ -35,7 +38,7 @@ type Program struct {
 	// LoadsLibraries is false in the static build, which execs valkey-server-modules if the configuration loads a library.
 	LoadsLibraries bool
 	// Serve runs the data server; nil in a program that is always a sentinel.
-	Serve func(ctx context.Context, c *configs.Config, title *shell.Title) error
+	Serve func(ctx context.Context, c *configs.Config, title *shell.Title, run *backoff.Run) error
 }
 
 // Main runs the program and returns its exit code.
@@ -95,6 +98,33 @@ func (p Program) run(ctx context.Context, title *shell.Title, args []string, out
 			return nil
 		}
 	}
+	if p.isSentinel(os.Args[0], args) {
+		return p.start(ctx, title, args, out, &backoff.Run{})
+	}
+	run, err := backoff.Begin(os.Stderr, sleep)
+	switch {
+	case errors.Is(err, backoff.ErrStopped):
+		return nil
+	case err != nil:
+		return err
+	}
+	return p.start(ctx, title, args, out, run)
+}
+
+// sleep reports whether d has passed without a signal to stop.
+func sleep(d time.Duration) bool {
+	signals := shell.CatchSignals()
+	select {
+	case <-signals:
+		return false
+	case <-time.After(d):
+		signal.Stop(signals)
+		return len(signals) == 0
+	}
+}
+
+// start reads the configuration, and serves until the end.
+func (p Program) start(ctx context.Context, title *shell.Title, args []string, out io.Writer, run *backoff.Run) error {
 	dir, err := os.Getwd()
 	if err != nil {
 		return err
@@ -113,6 +143,9 @@ func (p Program) run(ctx context.Context, title *shell.Title, args []string, out
 		}
 		return err
 	}
+	if err := run.Admit(config.MinSyncReplicas > 0); err != nil {
+		return err
+	}
 	if !p.LoadsLibraries {
 		if err := shell.BecomeHost(config, texts); err != nil {
 			shell.LogFatal(config, err)
@@ -128,17 +161,19 @@ func (p Program) run(ctx context.Context, title *shell.Title, args []string, out
 	if done, err := shell.Daemonize(config, texts); done || err != nil {
 		return err
 	}
-	err = p.serve(ctx, config, title)
+	err = p.serve(ctx, config, title, run)
 	if restart, ok := errors.AsType[*shell.RestartError](err); ok {
 		err = restart.Exec(dir)
 	}
 	if err != nil {
 		shell.LogFatal(config, err)
+		return err
 	}
-	return err
+	run.End()
+	return nil
 }
 
-func (p Program) serve(ctx context.Context, config *configs.Config, title *shell.Title) error {
+func (p Program) serve(ctx context.Context, config *configs.Config, title *shell.Title, run *backoff.Run) error {
 	if err := shell.EnterDir(config); err != nil {
 		return fmt.Errorf("cannot enter dir: %w", err)
 	}
@@ -149,7 +184,7 @@ func (p Program) serve(ctx context.Context, config *configs.Config, title *shell
 			}
 			config.Warnings = append(config.Warnings, err.Error()) // Only warn, since Valkey also starts in this case.
 		}
-		return p.Serve(ctx, config, title)
+		return p.Serve(ctx, config, title, run)
 	}
 	if os.Getenv("GOMAXPROCS") == "" {
 		// A sentinel works under one lock, so more Ps than loops would only be woken at every message to look for work.
