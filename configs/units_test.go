@@ -59,6 +59,13 @@ func TestEveryUnitOutlastsALateAddress(t *testing.T) {
 	}
 }
 
+func TestRestartDropInHasTheUnitsPause(t *testing.T) {
+	want := "VALKEY_RESTART_PAUSE=" + readUnit(t, "valkey-server.service")["[Service]RestartSec"]
+	if got := readUnit(t, "exactly-once/restart.conf")["[Service]Environment"]; got != want {
+		t.Errorf("the drop-in sets %s, want %s", got, want)
+	}
+}
+
 // TestInstances compares each template unit (name@.service) with its plain unit: they may differ only in names.
 func TestInstances(t *testing.T) {
 	for _, unit := range []string{"valkey-server", "valkey-sentinel"} {

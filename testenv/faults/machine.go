@@ -25,7 +25,8 @@ func (m *machine) kill() {
 	}
 }
 
-// supervise restarts a sentinel or front port that has ended by itself. A server's unit waits longer than any fault.
+// supervise restarts a sentinel or front port that has ended by itself. A server stays away until the fault is over,
+// so that its return cannot be what restores service.
 func (m *machine) supervise() error {
 	return lab.Each(m.services(), func(s *lab.Service) error {
 		if s == m.server || !s.Wanted() {

@@ -38,7 +38,9 @@ func (s *site) deployment() *deployment {
 				restart: func() { h.run("systemctl restart valkey-" + name) },
 			}
 		}
-		d.servers = append(d.servers, service("server", "6379", s.password))
+		server := service("server", "6379", s.password)
+		server.returnsAtOnce = s.vars.ExactlyOnce
+		d.servers = append(d.servers, server)
 		d.sentinels = append(d.sentinels, service("sentinel", "26379", s.sentinelPassword))
 		d.front = service("sentinel-front@mymaster", strconv.Itoa(roleFrontPort), s.password)
 		s.t.Cleanup(func() { keepLog(s.t, h.address, "exec", h.id, "journalctl", "-o", "short-precise", "-u", "valkey-*") })

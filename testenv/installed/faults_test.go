@@ -75,7 +75,9 @@ func (d *deployment) remoteVictim(target string) *node {
 func kill(n *node) fault {
 	pid := n.process()
 	restart := lab.Repair(func() error {
-		n.restart()
+		if !n.returnsAtOnce {
+			n.restart()
+		}
 		return nil
 	})
 	return fault{n.name, func() (lab.Repair, error) { return restart, syscall.Kill(pid, syscall.SIGKILL) }}

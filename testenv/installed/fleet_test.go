@@ -69,7 +69,7 @@ func setUpByHand(t *testing.T) (fleet []machine, hosts []string) {
 			text = strings.ReplaceAll(text, "10.0.0.1", hosts[0])
 			m.run(fmt.Sprintf("cat >/etc/valkey/%s <<'END'\n%s\nEND", file, text))
 		}
-		m.run("cp /etc/valkey/sentinel.conf /srv/template; systemctl restart valkey-server; systemctl start valkey-sentinel")
+		m.run("cp /etc/valkey/sentinel.conf /srv/template\n" + documented(t, page, "00-restart.conf"))
 	}
 	return fleet, hosts
 }

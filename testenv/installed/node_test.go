@@ -29,6 +29,8 @@ type node struct {
 	domainName string
 	// restart brings the node back after a kill. It may change container and ip.
 	restart func()
+	// returnsAtOnce is set if systemd brings the node back from a kill, so that restart would be a second fault.
+	returnsAtOnce bool
 	// struck is when the node was last chosen as a fault's replica.
 	struck time.Time
 }

@@ -43,6 +43,7 @@ func TestRoleSwitchesExactlyOnce(t *testing.T) {
 	d.wantExactlyOnce(true)
 	wantTexts(t, d.front.ask("ping"), "PONG")
 	s.hosts[0].want("grep -oE 'keep-sessions|wait-milliseconds' /etc/valkey/front-mymaster.env | xargs", "keep-sessions")
+	s.hosts[0].want("systemctl show -P RestartUSec "+serverUnit, "500ms")
 	s.apply("a second run", false)
 
 	s.vars.ExactlyOnce = false
@@ -50,6 +51,7 @@ func TestRoleSwitchesExactlyOnce(t *testing.T) {
 	l.check("switching off")
 	d.wantExactlyOnce(false)
 	wantTexts(t, d.front.ask("ping"), "refused")
+	s.hosts[0].want("systemctl show -P RestartUSec "+serverUnit, "35s")
 	if !slices.Equal(l.restarts(), before) {
 		t.Error("a server was restarted")
 	}

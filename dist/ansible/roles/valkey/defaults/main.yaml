@@ -7,7 +7,7 @@ valkey_password: ""
 valkey_sentinel_password: "{{ valkey_password }}"
 
 # A single fault is only a pause for the clients of a front port, and each command runs once. It gives strict mode, the
-# AOF, a recovery time, and a front port on each machine.
+# AOF, a recovery time, restarts without a pause, and a front port on each machine.
 valkey_exactly_once: false
 # Strict mode, in which no acknowledged write is lost.
 valkey_strict: "{{ valkey_exactly_once | bool }}"

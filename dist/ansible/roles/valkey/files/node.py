@@ -14,6 +14,7 @@ import subprocess
 import sys
 
 import conffile
+import restarts
 from backups import Backups
 from certificates import CERT, Certificates
 from fleet import Fleet, Refused, keep_cli
@@ -245,6 +246,7 @@ class Node:
             changes += [f"{service}: change {key}" for service in self.services for key in self.pending(service)]
             changes += [f"{service}: change the password" for service in passwords if service in stale]
         changes += ["change the front port"] * self.front_differs() + ["change the backups"] * self.backups.differ()
+        changes += ["change the pause before a restart"] * restarts.differ(self.wanted.get("exactly_once"))
         changes += ["form and balance the shards"] * self.shards_differ()
         return {
             "host": self.wanted["host"], "services": self.services,
@@ -500,7 +502,8 @@ class Node:
         sets_aside = SET_ASIDE not in self.record["server"] and self.config("GET", SET_ASIDE)
         if sets_aside:
             self.set_live(SET_ASIDE, "yes")
-        return {"changed": forgot or bool(isolates or sets_aside)}
+        relinked = restarts.apply(self.wanted.get("exactly_once"))
+        return {"changed": forgot or relinked or bool(isolates or sets_aside)}
 
     def schedule_backups(self):
         changed = self.backups.differ()

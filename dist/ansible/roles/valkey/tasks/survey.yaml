@@ -76,7 +76,7 @@
     argv: [/usr/bin/python3, -c, "{{ lookup('ansible.builtin.file', 'unpack.py') }}", "{{ valkey_stage }}"]
     stdin: "{{ {'program': program, 'variables': {'wanted': valkey_wanted, 'passwords': passwords, 'certificates': certificates}} | to_json }}"
   vars:
-    sources: [node.py, backups.py, certificates.py, conffile.py, fleet.py, frontport.py, shards.py, system.py]
+    sources: [node.py, backups.py, certificates.py, conffile.py, fleet.py, frontport.py, restarts.py, shards.py, system.py]
     program: "{{ dict(sources | zip(query('ansible.builtin.file', *sources))) }}"
     passwords: {server: "{{ valkey_password | string }}", sentinel: "{{ valkey_sentinel_password | string }}"}
     files: "{{ query('ansible.builtin.vars', *valkey_tls_variables) }}"

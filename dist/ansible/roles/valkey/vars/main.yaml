@@ -77,6 +77,7 @@ valkey_wanted:
   shards_confirm: "{{ valkey_shards_confirm | bool }}"
   ports: {server: "{{ valkey_port }}", sentinel: "{{ valkey_sentinel_port }}"}
   front: {port: "{{ valkey_front_port }}", options: "{{ valkey_front_options }}"}
+  exactly_once: "{{ valkey_exactly_once | bool }}"
   tls: "{{ valkey_tls | bool }}"
   stop_all: "{{ valkey_stop_all | bool }}"
   allow_downgrade: "{{ valkey_allow_downgrade | bool }}"
