@@ -48,6 +48,8 @@ type primaryReport struct {
 	past
 	// Promise is null under --check, which asks no server.
 	Promise *promise `json:"promise"`
+	// Returning is empty under --check.
+	Returning []returning `json:"returning"`
 }
 
 type replicaReport struct {
@@ -92,6 +94,7 @@ func (k *knowledge) report(w io.Writer) (err error) {
 		for i, fleet := range surveys {
 			r.Primaries[i].past = fleet.past()
 			r.Primaries[i].Promise = new(fleet.promise())
+			r.Primaries[i].Returning = fleet.returning()
 		}
 	}
 	return json.NewEncoder(w).Encode(r)
@@ -118,7 +121,7 @@ func (k *knowledge) reportGroup() (g *groupReport, err error) {
 func (k *knowledge) reportPrimary(p Row) (r primaryReport, err error) {
 	r = primaryReport{
 		Name: p["name"], Address: p.Addr(), Health: health(p), Epoch: p.Int("config-epoch"), Warnings: p["warnings"],
-		Replicas: []replicaReport{},
+		Replicas: []replicaReport{}, Returning: []returning{},
 	}
 	if r.Obstacle, err = k.obstacle(p); err != nil {
 		return r, err

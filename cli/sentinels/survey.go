@@ -100,7 +100,7 @@ func (g *Group) fill(s *surveyed) {
 	}
 }
 
-// saySurveys writes what each fleet promises, and how far back it can go.
+// saySurveys writes what each fleet promises, how far back it can go, and which servers are returning.
 func (k *knowledge) saySurveys(w io.Writer, primaries []Row) error {
 	all, err := k.surveys(primaries)
 	for _, fleet := range all {
@@ -111,6 +111,9 @@ func (k *knowledge) saySurveys(w io.Writer, primaries []Row) error {
 		}
 		if past := fleet.past(); past.OldestMs > 0 {
 			fmt.Fprintf(w, "%s: %s\n", name, past)
+		}
+		for _, r := range fleet.returning() {
+			fmt.Fprintf(w, "%s: %s %s\n", name, r.Address, r.Text)
 		}
 	}
 	return err

@@ -13,6 +13,7 @@ import (
 	"valkey/cli/report"
 	"valkey/cli/retry"
 	"valkey/cli/sentinels"
+	"valkey/frontend/rejoin"
 )
 
 // catchUpMax is how long a healthy replica may take to catch up with its primary.
@@ -62,11 +63,16 @@ func (f *fleet) checkPrimary() error {
 	case err != nil:
 		return err
 	case p.Info["loading"] == "1":
-		return retry.Busy(fmt.Errorf("%s is loading its data", p))
+		return errLoading(p)
 	case p.Info["role"] != "master":
 		return fmt.Errorf("%s is a replica, and %s takes it for the primary", p, f.asked)
 	}
 	return nil
+}
+
+// errLoading says how far n has come, which loads its data or is in a full sync.
+func errLoading(n *remote.Node) error {
+	return retry.Busy(fmt.Errorf("%s %s", n, rejoin.Of(rejoin.Info(n.Info), rejoin.Standing{}).Text))
 }
 
 // checkReplica fails unless replica n reaches, within catchUpMax, the offset in the primary's last INFO.
@@ -78,10 +84,10 @@ func (f *fleet) checkReplica(n *remote.Node) error {
 		}
 		behind := p.Int("master_repl_offset") - n.Info.Int("slave_repl_offset")
 		switch {
+		case n.Info["loading"] == "1", n.Info["master_sync_in_progress"] == "1":
+			return errLoading(n) // A former primary learns its new role only afterwards.
 		case n.Info["role"] == "master":
 			return fmt.Errorf("%s is a primary beside %s", n, f.primary.Target.Address())
-		case n.Info["loading"] == "1", n.Info["master_sync_in_progress"] == "1":
-			return retry.Busy(fmt.Errorf("%s is loading its data", n))
 		case n.Info["master_link_status"] != "up" && len(f.primary.Followers()) < len(p.Replicas()):
 			return retry.Busy(fmt.Errorf("%s waits for a full sync", n))
 		case n.Info["master_link_status"] != "up", n.Info["master_replid"] != p["master_replid"]:

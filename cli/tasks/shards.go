@@ -150,7 +150,7 @@ func (f *fleet) shardAt(n *remote.Node) (*strictShard, error) {
 	case err != nil:
 		return nil, err
 	case n.Info["shard_state"] != "" && n.Info["loading"] == "1":
-		return nil, retry.Busy(fmt.Errorf("%s is loading its data", n))
+		return nil, errLoading(n)
 	case n.Info["shard_id"] == "":
 		return nil, nil
 	}

@@ -99,6 +99,23 @@ func TestLagIsOfTheListedReplica(t *testing.T) {
 	}
 }
 
+func TestProgressIsOfServersThatAnswer(t *testing.T) {
+	const loads = "\r\nloading:1\r\nloading_loaded_bytes:5\r\n"
+	const linked = "\r\nmaster_link_status:up\r\nmin_sync_replicas:1\r\nslave_priority:1\r\n"
+	v := views{
+		primary: fields("ip=a port=1 flags=master sync-members=a:1"),
+		replicas: [][]monitor.Field{
+			fields("ip=b port=1 runid=b"), fields("ip=c port=1 runid=c"), fields("ip=d port=1 runid=d flags=s_down"),
+		},
+		info:  "slave0:ip=c,port=1,offset=70\r\nmaster_repl_offset:100\r\n",
+		infos: []monitor.CachedInfo{{Text: "run_id:d" + loads}, {Text: "run_id:c" + linked}, {Text: "run_id:b" + loads}},
+	}
+	r := v.fleet(&Group{}).Replicas
+	if r[0].Returning.Bytes != 5 || r[1].Returning.Bytes != 30 || r[2].Returning.Stage != "" {
+		t.Errorf("%+v", r)
+	}
+}
+
 func TestProblemsStandOnce(t *testing.T) {
 	refused := monitor.Field{Name: "link-trouble", Value: warning.Refused.With("cannot be reached", "refused").String()}
 	unfit := warning.NoCandidate.With("b:2 is down (" + refused.Value + ")")

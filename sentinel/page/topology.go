@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"valkey/frontend/rejoin"
 	"valkey/frontend/web"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor"
@@ -79,6 +80,8 @@ type server struct {
 	InSync   bool   `json:"in-sync,omitempty"`
 	// Candidate marks the replica that a failover in progress is promoting.
 	Candidate bool `json:"candidate,omitempty"`
+	// Returning is the progress of a server on its way back.
+	Returning rejoin.Progress `json:"returning,omitzero"`
 }
 
 type sentinel struct {
@@ -138,8 +141,9 @@ type views struct {
 	address             ledger.Addr
 	primary             []monitor.Field
 	replicas, sentinels [][]monitor.Field
-	// info is the primary's last INFO reply.
+	// info is the primary's last INFO reply, and infos has those of all servers.
 	info     string
+	infos    []monitor.CachedInfo
 	noQuorum error
 }
 
@@ -154,8 +158,8 @@ func (s site) readViews(name string) *views {
 	v.primary, _ = m.Record(name)
 	v.replicas, _ = m.Replicas(name)
 	v.sentinels, _ = m.Sentinels(name)
-	infos, _ := m.InfoCache(name)
-	v.info = infos[0].Text
+	v.infos, _ = m.InfoCache(name)
+	v.info = v.infos[0].Text
 	_, v.noQuorum = s.Quorum(name)
 	return v
 }
@@ -235,14 +239,15 @@ func (v *views) fleet(g *Group) fleet {
 // still lists the old primary in SENTINEL PRIMARY until the replicas follow the new one, so the roles may differ from
 // those in its replies.
 func (v *views) servers(primary record) (server, []server) {
-	members := strings.Split(primary["sync-members"], ",")
+	members, listed := strings.Split(primary["sync-members"], ","), web.Replicas(v.info)
 	describe := func(r record) server {
+		isMember := slices.Contains(members, r.address())
 		return server{
 			Address: r.address(), Health: r.health(), Trouble: r["link-trouble"], Candidate: r.has("promoted"),
-			InSync: slices.Contains(members, r.address()),
+			InSync: isMember, Returning: v.progress(r, listed, primary["sync-members"] != "" && !isMember),
 		}
 	}
-	current, listed := describe(primary), web.Replicas(v.info)
+	current := describe(primary)
 	replicas := make([]server, len(v.replicas))
 	for i, fields := range v.replicas {
 		r := newRecord(fields)

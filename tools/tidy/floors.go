@@ -40,7 +40,7 @@ var anyRoom = []string{
 	"internal/invariant", "internal/double", "internal/glob", "internal/hosts", "internal/integer", "internal/slot",
 	"internal/splitmix", "internal/textfile", "internal/wake", "internal/golden", "internal/crmath", "internal/searched",
 	"internal/clock", "frontend/syncset", "frontend/outlook", "frontend/keep", "frontend/netloop/flow",
-	"frontend/mux", "frontend/timers", "internal/bytequeue", "frontend/shardlist",
+	"frontend/mux", "frontend/timers", "internal/bytequeue", "frontend/shardlist", "frontend/rejoin",
 }
 
 // controlPlane and dataPlane must not import each other. They share only frontend, configs and testenv.
@@ -123,6 +123,7 @@ var rooms = []room{
 	{path: "frontend/resp", floor: 0, may: []string{}, pure: true},
 	{path: "frontend/mux", floor: 0, may: []string{}, pure: true},
 	{path: "frontend/outlook", floor: 0, may: []string{}, pure: true},
+	{path: "frontend/rejoin", floor: 0, may: []string{}, pure: true},
 	{path: "frontend/timers", floor: 0, may: []string{}, pure: true},
 	{path: "frontend/shardlist", floor: 0, may: []string{}, pure: true},
 	{path: "frontend/syncset", floor: 0, may: []string{}, pure: true},

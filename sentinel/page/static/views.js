@@ -168,7 +168,8 @@ function overviewRow(fleet) {
 function node(instance, wire, ...details) {
   return h("li", `wire ${wire}`, h("div", `node ${tones[instance.health]}`,
     h("div", "address", instance.address || "address not known yet"),
-    h("div", "details", status(instance.health), details)));
+    h("div", "details", status(instance.health), details,
+      instance.returning && h("span", "lag", instance.returning.text))));
 }
 
 export function picture(fleet) {
@@ -176,7 +177,8 @@ export function picture(fleet) {
   const sentinels = fleet.sentinels.map(s => node(s, s.health !== "up" ? "off" : s["reports-down"] ? "cut" : "",
     roles[s.role]?.cloneNode(true), s.self && tag("this one"), s["reports-down"] && tag("reports down", "bad")));
   const replicas = fleet.replicas.map(r => node(r, r.health === "up" ? "" : "cut",
-    "lag-bytes" in r && h("span", "lag", `lag ${bytes(r["lag-bytes"])}`), r["in-sync"] && tag("in sync", "accent"),
+    "lag-bytes" in r && !r.returning && h("span", "lag", `lag ${bytes(r["lag-bytes"])}`),
+    r["in-sync"] && tag("in sync", "accent"),
     r.candidate && tag("chosen", "accent"), r.priority === 0 && tag("never promoted")));
   const lease = fleet.record["sync-lease"];
   const primary = node(fleet.primary, "", lease && tag(`lease: ${lease}`, lease === "held" ? "accent" : "bad"));
