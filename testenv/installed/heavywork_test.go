@@ -3,6 +3,7 @@
 package installed
 
 import (
+	"context"
 	"crypto/rand"
 	"flag"
 	"fmt"
@@ -20,7 +21,7 @@ import (
 
 var (
 	minutes   = flag.Float64("minutes", 0, "least duration of the heavy work, of which there is always one round")
-	megabytes = flag.Int("megabytes", 20, "size of the values under heavy work")
+	megabytes = flag.Int("megabytes", 20, "size of the values under heavy work and absences")
 )
 
 // heavyWork is what a healthy fleet must bear without a failover.
@@ -32,9 +33,9 @@ type heavyWork struct {
 	results map[string][]traffic.Outcome
 	// firstEpoch is the epoch before the work.
 	firstEpoch int
-	// fullSyncs counts those since then, and lastSyncs has each server's last sync_full.
+	// fullSyncs counts those since then.
 	fullSyncs int
-	lastSyncs map[*node]int
+	syncs     syncCounter
 }
 
 const workRow = "%-8s  %-26s %7v %v %10v %11v\n"
@@ -43,16 +44,16 @@ func TestRoleUnderHeavyWork(t *testing.T) {
 	d := installExactlyOnce(t, nil)
 	d.awaitWhole()
 	w := &heavyWork{
-		deployment: d, results: map[string][]traffic.Outcome{}, firstEpoch: d.epoch(), lastSyncs: map[*node]int{},
+		deployment: d, results: map[string][]traffic.Outcome{}, firstEpoch: d.epoch(), syncs: syncCounter{},
 	}
-	w.newFullSyncs()
+	w.syncs.countNew(w.servers)
 	w.client = redis.NewClient(d.front.options())
 	defer w.client.Close()
 	w.apps = startApplications(t, d.front.address(), d.front.password, 0)
 	defer printSummary(w.results)
 	fmt.Fprintf(os.Stdout, workRow, "UTC", "work", "took", outcomeHeading, "failovers", "full syncs")
 
-	w.step("filling", w.fill)
+	w.step("filling", func() error { return fill(t.Context(), w.client) })
 	began := time.Now()
 	w.step("full sync", w.replaceReplica)
 	for first := true; first || time.Since(began).Minutes() < *minutes; first = false {
@@ -83,39 +84,53 @@ func (w *heavyWork) step(name string, work func() error) {
 	w.awaitWhole()
 	o := w.apps.Check(w.t, name)
 	w.results[name] = append(w.results[name], o)
-	w.fullSyncs += w.newFullSyncs()
+	w.fullSyncs += w.syncs.countNew(w.servers)
 	fmt.Fprintf(os.Stdout, workRow, began.UTC().Format(time.TimeOnly), name, took, columns(o),
 		w.epoch()-w.firstEpoch, w.fullSyncs)
 }
 
-// newFullSyncs returns how many full syncs the servers have served since the last call.
-func (w *heavyWork) newFullSyncs() (count int) {
-	for _, n := range w.servers {
+// syncCounter has each server's last sync_full.
+type syncCounter map[*node]int
+
+// countNew returns how many full syncs the servers have served since the last call.
+func (c syncCounter) countNew(servers []*node) (count int) {
+	for _, n := range servers {
 		served, err := strconv.Atoi(n.info("stats")["sync_full"])
 		if err != nil {
-			w.t.Fatalf("%s: %v", n.name, err)
+			n.t.Fatalf("%s: %v", n.name, err)
 		}
-		count += max(served-w.lastSyncs[n], 0) // A restart resets the counter.
-		w.lastSyncs[n] = served
+		count += max(served-c[n], 0) // A restart resets the counter.
+		c[n] = served
 	}
 	return count
 }
 
-// fill writes values of 1 KiB that cannot be compressed.
-func (w *heavyWork) fill() error {
-	const valueBytes = 1 << 10
+const (
+	valueBytes        = 1 << 10
+	valuesPerMegabyte = 1 << 20 / valueBytes
+)
+
+// fill writes as many values as -megabytes says.
+func fill(ctx context.Context, client *redis.Client) error {
 	values := make([]byte, 1<<20)
 	for megabyte := range *megabytes {
-		_, _ = rand.Read(values) // It never fails.
-		pipeline := w.client.Pipeline()
-		for value := range slices.Chunk(values, valueBytes) {
-			pipeline.Set(w.t.Context(), fmt.Sprint("data:", megabyte, ":", pipeline.Len()), value, 0)
-		}
-		if _, err := pipeline.Exec(w.t.Context()); err != nil {
+		if err := storeValues(ctx, client, megabyte*valuesPerMegabyte, values); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// storeValues writes a buffer's worth of values that cannot be compressed. Their keys are numbered from first, and wrap
+// around at -megabytes.
+func storeValues(ctx context.Context, client *redis.Client, first int, buffer []byte) error {
+	_, _ = rand.Read(buffer) // It never fails.
+	pipeline := client.Pipeline()
+	for value := range slices.Chunk(buffer, valueBytes) {
+		pipeline.Set(ctx, fmt.Sprint("data:", (first+pipeline.Len())%(*megabytes*valuesPerMegabyte)), value, 0)
+	}
+	_, err := pipeline.Exec(ctx)
+	return err
 }
 
 func (w *heavyWork) replaceReplica() error {
@@ -131,9 +146,13 @@ func (w *heavyWork) rewrite() error {
 		// The reply begins like this also if an automatic rewrite is under way.
 		wantTexts(w.t, n.ask("bgrewriteaof"), "Background append only file rewriting")
 	}
-	for _, n := range w.servers {
+	return w.awaitRewrites()
+}
+
+func (d *deployment) awaitRewrites() error {
+	for _, n := range d.servers {
 		var info map[string]string
-		await(w.t, 10*time.Minute, n.name+" ends its rewrite", func() bool {
+		await(d.t, 10*time.Minute, n.name+" ends its rewrite", func() bool {
 			info = n.info("persistence")
 			return info["aof_rewrite_in_progress"] == "0" && info["aof_rewrite_scheduled"] == "0"
 		})
