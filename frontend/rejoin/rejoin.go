@@ -1,5 +1,5 @@
 // Package rejoin tells from INFO how far a returning server has come. The tools and the sentinel's page share it, and
-// it reads only fields that servers of all releases have.
+// it works with servers of all releases.
 package rejoin
 
 import (
@@ -57,6 +57,8 @@ func Of(server Info, s Standing) Progress {
 	received := max(server.number("master_sync_read_bytes"), loaded)
 	mayJoin := server.number("min_sync_replicas") > 0 && server.number("slave_priority") > 0
 	switch linked := server["master_link_status"] == "up"; {
+	case server["replica_catching_up"] == "1":
+		return catchingUp(max(s.Offset-server.number("slave_repl_offset"), server.number("master_sync_left_bytes")))
 	case loads && !syncs:
 		return measured(Loading, "is loading its data", loaded, toLoad)
 	case loads && toLoad > 0:
@@ -67,10 +69,13 @@ func Of(server Info, s Standing) Progress {
 		return Progress{Stage: AwaitingSync, Text: "waits for a full sync"}
 	case linked && s.Outside && mayJoin:
 		// Either report may be the later one, and a new link has acknowledged nothing.
-		behind := max(s.Offset-max(s.Acknowledged, server.number("slave_repl_offset")), 0)
-		return Progress{Stage: CatchingUp, Bytes: behind, Text: "is catching up: " + size(behind) + " behind"}
+		return catchingUp(max(s.Offset-max(s.Acknowledged, server.number("slave_repl_offset")), 0))
 	}
 	return Progress{}
+}
+
+func catchingUp(behind int64) Progress {
+	return Progress{Stage: CatchingUp, Bytes: behind, Text: "is catching up: " + size(behind) + " behind"}
 }
 
 func measured(stage Stage, doing string, bytes, totalBytes int64) Progress {

@@ -26,6 +26,8 @@ func TestStages(t *testing.T) {
 		{syncs + "master_sync_read_bytes:1048576 master_sync_total_bytes:2097152", outside, ReceivingSync, "50% of 2.0 MiB"},
 		{syncs + "async_loading:1 loading_loaded_bytes:1048576", outside, ReceivingSync, ": 1.0 MiB so far"},
 		{syncs + quarter + "loading:1", outside, LoadingSync, ": 25% of 4.0 MiB"},
+		{syncs + "replica_catching_up:1 slave_repl_offset:1048576", outside, CatchingUp, ": 3.0 MiB behind"},
+		{syncs + "replica_catching_up:1 master_sync_left_bytes:1048576", Standing{}, CatchingUp, ": 1.0 MiB behind"},
 		{linked, outside, CatchingUp, ": 3.0 MiB behind"},
 		{linked, Standing{Offset: 4 << 20, Acknowledged: 2 << 20, Outside: true}, CatchingUp, ": 2.0 MiB behind"},
 		{linked + "slave_repl_offset:9999999", outside, CatchingUp, ": 0.0 MiB behind"},
