@@ -18,7 +18,7 @@ var errSlowCatchUp = errors.New("replaying the missed writes would take longer t
 // beginCatchUp is called under the engine lock, before the first command of the stream.
 func (f *primaryLink) beginCatchUp() {
 	h := f.r.history
-	f.catchUp = core.NewCatchUp(h.Offset(), f.answer.Goal, int64(f.r.Engine.Store.Used()))
+	f.catchUp = core.NewCatchUp(h.Offset(), f.answer.Goal, f.r.Storage.Keys(), f.r.Engine.Store.Used())
 	h.Keep(repl.KeepNothing) // Only acknowledgements would move that offset on.
 	f.r.Log.Info().Int64("bytes", f.answer.Goal-h.Offset()).Msg("Catching up with the writes that this server has missed")
 }

@@ -3,9 +3,10 @@ package core
 import "time"
 
 const (
-	// A full sync is taken to cost fullSyncBase, and a second for every fullSyncRate bytes of data.
-	fullSyncBase = 4 * time.Second
-	fullSyncRate = 64 << 20
+	// The estimate of a full sync's time is that of a fast machine, so that a doubtful catch-up rather ends.
+	fullSyncBase    = 4 * time.Second
+	fullSyncPerKey  = time.Microsecond
+	fullSyncPerByte = 4 * time.Nanosecond
 	// A catch-up is judged after each 1/samplesPerSync of that time, so that one stall does not end it.
 	samplesPerSync = 4
 )
@@ -23,9 +24,9 @@ type CatchUp struct {
 	work    time.Duration
 }
 
-// NewCatchUp returns the judge for a replica whose data takes dataBytes of memory.
-func NewCatchUp(from, goal, dataBytes int64) *CatchUp {
-	fullSync := fullSyncBase + time.Duration(dataBytes/fullSyncRate)*time.Second
+// NewCatchUp returns the judge for a replica whose keys take dataBytes of memory.
+func NewCatchUp(from, goal int64, keys, dataBytes int) *CatchUp {
+	fullSync := fullSyncBase + time.Duration(keys)*fullSyncPerKey + time.Duration(dataBytes)*fullSyncPerByte
 	return &CatchUp{From: from, Goal: goal, fullSync: fullSync, sampled: from}
 }
 

@@ -16,12 +16,12 @@ func TestCatchUpEndsIfAFullSyncIsQuicker(t *testing.T) {
 		pays             bool
 	}{
 		"quick commands":              {pays: true},
-		"one stall":                   {0, 1, 5 * time.Second, true},
+		"one stall":                   {0, 1, 2 * time.Second, true},
 		"slow commands":               {0, megabytes, time.Second, false},
 		"slow ones after quick ones":  {200, megabytes, time.Second, false},
-		"a few slow ones, at the end": {380, megabytes, time.Second, true},
+		"a few slow ones, at the end": {390, megabytes, time.Second, true},
 	} {
-		judge, pays := core.NewCatchUp(0, megabytes<<20, 2<<30), true
+		judge, pays := core.NewCatchUp(0, megabytes<<20, 2<<20, 2<<30), true
 		for n := int64(0); pays && n < megabytes; n++ {
 			work := quick
 			if c.slowFrom <= n && n < c.slowTo {
