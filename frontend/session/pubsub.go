@@ -21,6 +21,8 @@ type PubSub struct {
 	Delivered uint64
 	// HasModules is true while a C module is loaded, which could publish on any channel.
 	HasModules bool
+	// IsMuted keeps messages from all subscribers, while a replica replays commands that may be minutes old.
+	IsMuted bool
 
 	// reachedProtected is set by each delivery to a crash-protected session.
 	reachedProtected bool
@@ -238,6 +240,9 @@ func (f *Front) Publish(channel, message []byte) int {
 // broadcast delivers a message of the kind Channel or Shard, and returns how many subscriptions it has matched.
 func (f *Front) broadcast(kind Kind, channel, message []byte) int {
 	f.PubSub.record(kind, channel, message)
+	if f.PubSub.IsMuted {
+		return 0
+	}
 	n := f.deliver(kind, f.topics(kind).byName[string(channel)], channel, message)
 	if kind == Shard {
 		return n

@@ -10,7 +10,7 @@ import (
 )
 
 // In a catch-up, a replica replays the stream that its primary has retained for it beyond the backlog. To clients,
-// sentinels and scripts that looks like a full sync: the link is down, and nothing is acknowledged.
+// sentinels and scripts that looks like a full sync: the link is down, and nothing is acknowledged or published.
 
 // errSlowCatchUp ends a catch-up in favor of a full sync.
 var errSlowCatchUp = errors.New("replaying the missed writes would take longer than a full sync")

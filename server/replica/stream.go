@@ -112,7 +112,9 @@ func (f *primaryLink) executeCommands(l *link.Link, b *link.Batch) error {
 				return errLinkKilled
 			}
 			f.ahead = int64(len(f.held) + len(b.Raw) - done + b.Pending)
+			f.r.Engine.Front.PubSub.IsMuted = f.catchUp != nil
 			n, size := f.holdAll(b.Commands[at:], b.Raw[done:])
+			f.r.Engine.Front.PubSub.IsMuted = false
 			if f.client == nil { // CLUSTER SETSLOT in the stream has given the server another primary
 				return errReplaced
 			}

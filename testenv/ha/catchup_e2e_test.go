@@ -58,13 +58,16 @@ func TestAbsentServerCatchesUpFromEitherSurvivor(t *testing.T) {
 	}
 }
 
-func TestLinkIsDownWhileAServerCatchesUp(t *testing.T) {
+func TestCatchUpLooksLikeAFullSync(t *testing.T) {
 	t.Parallel()
 	f, primary, away := retainingFleet(t, 64, "")
 	says(t, primary, "OK", "CONFIG", "RESETSTAT")
 	says(t, away, "OK", "CONFIG", "SET", "primaryauth", "wrong")
 	says(t, away, "1", "CLIENT", "KILL", "TYPE", "primary")
 	f.write(primary, 12)
+	says(t, primary, "0", "PUBLISH", "news", "old")
+	subscriber := testenv.Connect(t, away.Addr)
+	subscriber.Do("SUBSCRIBE", "news")
 	says(t, away, "OK", "CLIENT", "PAUSE", 600_000, "WRITE")
 	says(t, away, "OK", "CONFIG", "SET", "primaryauth", "")
 	f.awaitInfo(away, "replica_catching_up", "1")
@@ -73,6 +76,10 @@ func TestLinkIsDownWhileAServerCatchesUp(t *testing.T) {
 	says(t, away, "OK", "CLIENT", "UNPAUSE")
 	f.whole()
 	says(t, primary, "sync_full:0\r", "INFO", "stats")
+	says(t, primary, "0", "PUBLISH", "news", "fresh")
+	if got, err := subscriber.Read(); !strings.Contains(fmt.Sprint(got), "fresh") {
+		t.Errorf("the subscriber's first message is %v, %v", got, err)
+	}
 }
 
 // confinedFleet is retainingFleet with a primary that is killed if it grows by more than 160 MB.
