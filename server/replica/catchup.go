@@ -27,7 +27,7 @@ func (f *primaryLink) beginCatchUp() {
 func (f *primaryLink) stepCatchUp(l *link.Link, began time.Time) error {
 	if offset, _ := l.Offsets(); offset < f.catchUp.Goal {
 		if !f.catchUp.Pays(offset, time.Since(began)) {
-			f.shunsCatchUp = true
+			f.wantsFullSync = true
 			return errSlowCatchUp
 		}
 		return nil

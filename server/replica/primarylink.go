@@ -85,8 +85,8 @@ type primaryLink struct {
 	// catchUp is nil unless the latest stream is a catch-up that has not reached its goal. Only the link's goroutine
 	// changes it, which therefore reads it without the lock.
 	catchUp *core.CatchUp
-	// shunsCatchUp is set from a catch-up that was too slow until the link is up. Only the link's goroutine uses it.
-	shunsCatchUp bool
+	// wantsFullSync is set from a catch-up that was too slow until the link is up. Only the link's goroutine uses it.
+	wantsFullSync bool
 }
 
 // run connects to the primary again and again, until the server stops following it.
@@ -236,9 +236,9 @@ func (f *primaryLink) introduce(l *link.Link) (who link.Introduction, err error)
 		} else if v := routing.View(&r.Engine.Parts); v != nil {
 			who.NodeID = v.Myself.ID
 		}
-		if f.core.Resumes() {
+		if f.core.Resumes() && !f.wantsFullSync {
 			who.ID, who.Offset = r.history.ID(), r.history.Offset()
-			who.CatchUp = c.MinSyncReplicas > 0 && !f.shunsCatchUp
+			who.CatchUp = c.MinSyncReplicas > 0
 			if leeway, ok := r.history.Leeway(); ok {
 				who.Leeway = leeway.String()
 			}

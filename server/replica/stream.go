@@ -160,7 +160,7 @@ func (f *primaryLink) caughtUp(l *link.Link) error {
 	}
 	var v syncAck
 	err := f.locked(func() error {
-		f.live, f.shunsCatchUp = true, false
+		f.live, f.wantsFullSync = true, false
 		if f.awaitsUsers { // The primary may send its users only after the first acknowledgement.
 			return nil
 		}
