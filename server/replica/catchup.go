@@ -18,9 +18,23 @@ var errSlowCatchUp = errors.New("replaying the missed writes would take longer t
 // beginCatchUp is called under the engine lock, before the first command of the stream.
 func (f *primaryLink) beginCatchUp() {
 	h := f.r.history
-	f.catchUp = core.NewCatchUp(h.Offset(), f.answer.Goal, f.r.Storage.Keys(), f.r.Engine.Store.Used())
+	f.catchUp = core.NewCatchUp(h.Offset(), f.answer.Goal, core.Size{
+		Keys: f.r.Storage.Keys(), MemoryBytes: f.r.Engine.Store.Used(),
+		SnapshotBytes: f.r.Storage.Persistence().AOF.BaseSize,
+	})
 	h.Keep(repl.KeepNothing) // Only acknowledgements would move that offset on.
 	f.r.Log.Info().Int64("bytes", f.answer.Goal-h.Offset()).Msg("Catching up with the writes that this server has missed")
+}
+
+// receive waits for the next commands of the stream.
+func (f *primaryLink) receive(l *link.Link) (*link.Batch, error) {
+	if f.catchUp == nil {
+		return l.Next()
+	}
+	began := time.Now()
+	b, err := l.Next()
+	f.catchUp.Waited(time.Since(began))
+	return b, err
 }
 
 // stepCatchUp is called without the engine lock, after a part of the stream whose execution began at the given time.

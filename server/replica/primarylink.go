@@ -163,7 +163,7 @@ func (f *primaryLink) connection() error {
 	}
 	for err == nil {
 		var b *link.Batch
-		if b, err = l.Next(); err == nil {
+		if b, err = f.receive(l); err == nil {
 			err = f.execute(l, b)
 		}
 		if err == nil && f.hasSmallPackets {

@@ -119,3 +119,18 @@ func TestRetainedStreamIsTheFirstToGo(t *testing.T) {
 	}
 	says(t, primary, "sync_retained_bytes:0\r", "INFO", "replication")
 }
+
+func TestSlowCatchUpBecomesAFullSync(t *testing.T) {
+	t.Parallel()
+	f, primary, away := retainingFleet(t, 64, "")
+	says(t, primary, "OK", "CONFIG", "RESETSTAT")
+	f.must(f.Kill(syscall.SIGKILL, away))
+	f.write(primary, 4)
+	const slow = `if server.call('INFO', 'replication'):find('catching_up') then for n = 1, 2e7 do end end`
+	for range 500 { // They are within the backlog, from which the replica must not resume either.
+		says(t, primary, "OK", "DEBUG", "REPLICATE", "EVAL", slow, 0)
+	}
+	f.must(f.Start(away))
+	f.whole()
+	says(t, primary, "sync_full:1\r\nsync_partial_ok:1\r", "INFO", "stats")
+}
