@@ -143,8 +143,12 @@ func (p *Primary) putOnline(f *Follower) bool {
 		p.do(Dismiss{F: f})
 		return false
 	}
+	what := "full sync"
+	if f.State == session.ReplicaLoads && f.CatchesUp && f.RDBClient == 0 {
+		what = "catch-up"
+	}
 	f.State, f.AckMs = session.ReplicaOnline, p.now
-	p.note("Replica %s has completed its full sync", f.Name)
+	p.note("Replica %s has completed its %s", f.Name, what)
 	return true
 }
 
