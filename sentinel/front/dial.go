@@ -11,13 +11,29 @@ import (
 	"valkey/sentinel/front/core"
 )
 
+var (
+	// unixAddress stands for any client of the Unix socket, in the log and on links, which carry only IP addresses. No
+	// TCP client has port 0.
+	unixAddress = netip.MustParseAddrPort("127.0.0.1:0")
+	// unixEntry is how those clients have come. As on a server, the file's permissions take the place of a certificate.
+	unixEntry = core.Entry{Local: unixAddress, Certified: true}
+)
+
+func isUnix(a net.Addr) bool { return a.Network() == "unix" }
+
 func entryOf(client net.Conn) core.Entry {
+	if isUnix(client.LocalAddr()) {
+		return unixEntry
+	}
 	return core.Entry{
 		Local: addressOf(client.LocalAddr()), IsRemote: !addressOf(client.RemoteAddr()).Addr().IsLoopback(),
 	}
 }
 
 func addressOf(a net.Addr) netip.AddrPort {
+	if isUnix(a) {
+		return unixAddress
+	}
 	mapped := a.(*net.TCPAddr).AddrPort()
 	return netip.AddrPortFrom(mapped.Addr().Unmap(), mapped.Port())
 }

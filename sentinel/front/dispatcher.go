@@ -148,7 +148,7 @@ func (d *dispatcher) probe(r *route, from core.Entry, limit time.Duration) error
 // certificate. Even on failure it returns a connection, on which the error can be sent to the client.
 func (d *dispatcher) secure(client net.Conn, e *core.Entry) (net.Conn, error) {
 	config := d.certificates.toClient()
-	if config == nil {
+	if config == nil || isUnix(client.LocalAddr()) {
 		return client, nil
 	}
 	ctx, stop := context.WithTimeout(d.ctx, handshakeMax)

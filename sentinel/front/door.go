@@ -4,7 +4,7 @@ import (
 	"errors"
 	"net"
 	"net/netip"
-	"os"
+	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -17,6 +17,7 @@ import (
 // then becomes a session without a goroutine and with fewer system calls. It implements core.Owner.
 type door struct {
 	socket *wire
+	isUnix bool
 	// isKnocked is set from an event until the loop accepts.
 	isKnocked bool
 	// isTuned is set once the clients that came before tune have been accepted.
@@ -38,25 +39,27 @@ func tune(listener int) error {
 // openDoor takes over a listener for the first loop, and reports whether it has. Clients with TLS need a goroutine for
 // their handshake anyway.
 func (d *dispatcher) openDoor(listener net.Listener) bool {
-	tcp, ok := listener.(*net.TCPListener)
-	if !ok || d.port.options.SessionTLS != nil {
+	o := &door{isUnix: isUnix(listener.Addr())}
+	raw, ok := listener.(syscall.Conn)
+	if !ok || d.port.options.SessionTLS != nil && !o.isUnix {
 		return false
 	}
-	fd, err := sockets.Duplicate(tcp)
+	fd, err := sockets.Duplicate(raw)
 	if err != nil {
 		return false
 	}
-	l, o := d.loops[0], &door{socket: &wire{fd: fd}}
+	o.socket = &wire{fd: fd}
+	l := d.loops[0]
 	open := func() {
 		l.doors = append(l.doors, o)
 		l.add(o.socket, o)
 		o.socket.Watch(true)
 	}
-	if tune(int(fd)) != nil || !l.post(d.ctx, open) {
+	if !o.isUnix && tune(int(fd)) != nil || !l.post(d.ctx, open) {
 		o.socket.Close()
 		return false
 	}
-	_ = tcp.Close() // The duplicate keeps the socket open.
+	_ = listener.Close() // The duplicate keeps the socket open.
 	return true
 }
 
@@ -117,16 +120,12 @@ func (o *door) welcome(fd int, remote unix.Sockaddr) error {
 	l := o.socket.loop
 	d := l.dispatcher
 	known := l.route.support.Load()
-	local, err := unix.Getsockname(fd)
-	address, isPlain := plainAddress(remote)
-	entered, isPlainToo := plainAddress(local)
-	if err == nil && isPlain && isPlainToo && o.isTuned && known != nil && known.keeps && d.port.seat() {
-		d.begin(l, &wire{fd: int32(fd)}, address, core.Entry{Local: entered, IsRemote: !address.Addr().IsLoopback()}, 0)
+	address, from, ok := o.identify(fd, remote)
+	if ok && known != nil && known.keeps && d.port.seat() {
+		d.begin(l, &wire{fd: int32(fd)}, address, from, 0)
 		return nil
 	}
-	file := os.NewFile(uintptr(fd), "client")
-	defer file.Close()
-	client, err := net.FileConn(file)
+	client, err := connOf(fd)
 	switch {
 	case err != nil:
 		return err
@@ -135,6 +134,18 @@ func (o *door) welcome(fd int, remote unix.Sockaddr) error {
 	}
 	d.port.welcome(d.ctx, client)
 	return nil
+}
+
+// identify returns a new client's address and entry. ok is false if its socket needs package net.
+func (o *door) identify(fd int, remote unix.Sockaddr) (address netip.AddrPort, from core.Entry, ok bool) {
+	if o.isUnix {
+		return unixAddress, unixEntry, true
+	}
+	local, err := unix.Getsockname(fd)
+	address, isPlain := plainAddress(remote)
+	entered, isPlainToo := plainAddress(local)
+	from = core.Entry{Local: entered, IsRemote: !address.Addr().IsLoopback()}
+	return address, from, err == nil && isPlain && isPlainToo && o.isTuned
 }
 
 // plainAddress converts an IP address that has no zone.

@@ -93,8 +93,9 @@ type follower struct {
 	members members
 
 	// tls is the configuration that renewTLS has last loaded, or nil.
-	tls atomic.Pointer[tls.Config]
-	// tlsTrouble is the error from loading the certificate files at the last dial, or "".
+	tls       atomic.Pointer[tls.Config]
+	renewedAt time.Time
+	// tlsTrouble is the error from the last loading of the certificate files, or "".
 	tlsTrouble      string
 	hasWarnedOfWait bool
 }
@@ -123,6 +124,9 @@ func (f *follower) run(ctx context.Context) {
 		case <-ticks.C:
 			f.tend()
 			f.learnMembers()
+			if time.Since(f.renewedAt) >= renewEvery { // relay.encrypt may need the certificates at any time.
+				f.renewTLS()
+			}
 		case e := <-f.links.Events():
 			if f.links.Take(e) {
 				f.take(e)
@@ -164,6 +168,7 @@ func (f *follower) renewTLS() {
 	config, err := f.options.TLS()
 	f.links.SetDialer(link.Dialer{TLS: config, Names: &f.names})
 	f.tls.Store(config)
+	f.renewedAt = time.Now()
 	f.tlsTrouble = reportTLS(f.log, f.tlsTrouble, err)
 }
 

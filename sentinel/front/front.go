@@ -34,8 +34,8 @@ type Options struct {
 	Sentinels []Address
 	// User and Password are the credentials for the sentinels; "" means none.
 	User, Password string
-	// TLS, unless nil, returns the configuration for each new connection to a sentinel. On an error it also returns the
-	// last good configuration.
+	// TLS, unless nil, returns the configuration for each new connection to a sentinel, and to a server for a relayed
+	// client of a Unix socket. On an error it also returns the last good configuration.
 	TLS func() (*tls.Config, error)
 
 	// Wait is how long a client may wait for a primary before it is turned away.
@@ -181,7 +181,8 @@ func (f *port) seat() bool {
 	return true
 }
 
-// welcome starts a goroutine that admits a new client or turns it away. It ends within the wait plus core.LingerMax.
+// welcome starts a goroutine that admits a new client or turns it away. It ends within the wait plus core.LingerMax,
+// unless it goes on to relay.encrypt.
 func (f *port) welcome(ctx context.Context, client net.Conn) {
 	if f.seat() {
 		f.running.Go(func() { f.admit(ctx, client) })
@@ -204,7 +205,7 @@ func (f *port) admit(ctx context.Context, client net.Conn) {
 		return err
 	})
 	if err == nil {
-		err = f.relays[f.turn.Add(1)%uint64(len(f.relays))].adopt(client, server, via)
+		err = f.relays[f.turn.Add(1)%uint64(len(f.relays))].forward(client, server, via)
 	}
 	if err != nil {
 		f.stats.clients.Add(-1)
@@ -251,7 +252,7 @@ func (f *port) reach(ctx context.Context, client net.Conn, connect func(r *route
 func (f *port) turnAway(client net.Conn, why error) {
 	defer client.Close()
 	_ = client.SetDeadline(time.Now().Add(core.LingerMax)) // This fails only if the client has gone.
-	_, err := client.Write(f.refusal(client.RemoteAddr().String(), why))
+	_, err := client.Write(f.refusal(addressOf(client.RemoteAddr()).String(), why))
 	defer f.lingering.Add(-1)
 	if f.lingering.Add(1) <= lingeringMax && err == nil && client.(halfCloser).CloseWrite() == nil {
 		_, _ = io.Copy(io.Discard, client) // EOF, a timeout and an error all mean that it is time to close.

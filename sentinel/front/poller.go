@@ -3,6 +3,7 @@ package front
 import (
 	"fmt"
 	"net"
+	"os"
 	"slices"
 
 	"golang.org/x/sys/unix"
@@ -45,5 +46,12 @@ func (p poller) hasRung(events []unix.EpollEvent) bool {
 
 func (p poller) closePoller() { _, _ = unix.Close(p.epoll), unix.Close(p.bell) }
 
-// duplicate returns a copy of a TCP connection's file descriptor.
+// duplicate returns a copy of a connection's file descriptor.
 func duplicate(conn net.Conn) (int32, error) { return sockets.Duplicate(conn.(socket)) }
+
+// connOf turns a socket into a connection. It always closes fd.
+func connOf(fd int) (net.Conn, error) {
+	file := os.NewFile(uintptr(fd), "client")
+	defer file.Close()
+	return net.FileConn(file)
+}

@@ -13,7 +13,7 @@ import (
 	"valkey/internal/sockets"
 )
 
-// socket is a TCP connection.
+// socket is a TCP or Unix connection.
 type socket interface {
 	syscall.Conn
 	halfCloser
@@ -28,6 +28,8 @@ type end struct {
 	peer     *end
 	via      *route
 	isServer bool
+	// isStandIn is set if the socket leads to relay.encrypt, which has the real client and counts it.
+	isStandIn bool
 	// unsent holds bytes read from peer that this socket has not accepted yet. peer is not read until unsent is empty.
 	unsent []byte
 	// ended stops reads from this socket: it is a client that has sent EOF, or writing to its peer has failed.
@@ -68,10 +70,18 @@ func newRelay(f *port) (*relay, error) {
 	return &relay{poller: p, handed: make(chan *end, handedMax), port: f, ends: map[int32]*end{}}, nil
 }
 
-// adopt hands the sockets of client and server to the relay. It always closes the net.Conn server, and closes client
+// forward hands the sockets of client and server to the relay. It always closes the net.Conn server, and closes client
 // unless it returns an error. Any goroutine may call it.
-func (r *relay) adopt(client, server net.Conn, via *route) error {
-	s, c := &end{via: via, isServer: true}, &end{via: via}
+func (r *relay) forward(client, server net.Conn, via *route) error {
+	if isUnix(client.LocalAddr()) && r.port.options.TLS != nil {
+		return r.encrypt(client, server, via)
+	}
+	return r.adopt(client, server, &end{via: via})
+}
+
+// adopt is forward for bytes that pass unchanged. c becomes the client's end.
+func (r *relay) adopt(client, server net.Conn, c *end) error {
+	s := &end{via: c.via, isServer: true}
 	s.peer, c.peer = c, s
 	var err error
 	s.fd, err = duplicate(server)
@@ -87,7 +97,7 @@ func (r *relay) adopt(client, server net.Conn, via *route) error {
 	select {
 	case r.handed <- c:
 		r.wake()
-	case <-via.ctx.Done():
+	case <-c.via.ctx.Done():
 		r.release(c)
 	}
 	return nil
@@ -228,7 +238,9 @@ func (r *relay) watch(one *end) {
 // release closes the sockets of a pair, which also takes them out of epoll.
 func (r *relay) release(e *end) {
 	_, _ = unix.Close(int(e.fd)), unix.Close(int(e.peer.fd)) // The descriptors are gone either way.
-	r.port.stats.clients.Add(-1)
+	if !e.isStandIn && !e.peer.isStandIn {
+		r.port.stats.clients.Add(-1)
+	}
 }
 
 // drop closes a registered pair and removes it from r.ends.

@@ -34,7 +34,7 @@ type wire struct {
 	dropped bool
 }
 
-// newWire takes over the socket of conn, which is a plain TCP connection or comes from secured. On success it closes
+// newWire takes over the socket of conn, which is a plain connection or comes from secured. On success it closes
 // conn, and the wire keeps a duplicate of the descriptor. Any goroutine may call it.
 func newWire(conn net.Conn) (*wire, error) {
 	w := new(wire)

@@ -120,6 +120,9 @@ func frontOptions() manual.Section {
 		option("--name", "<name>", "The name under which they monitor the primary."),
 		option("--port", "<port>", "The port for clients."),
 		option("--bind", "<list>", "The IP addresses to listen on, with commas between (127.0.0.1)."),
+		option("--unixsocket", "<path>", "A Unix socket for clients, beside the port or instead of it. Its clients use "+
+			"no TLS; with --tls, the front port encrypts their traffic to the servers."),
+		option("--unixsocketperm", "<mode>", "Its permission bits, in octal; 0 leaves them to the umask."),
 		option("--wait-milliseconds", "<ms>", "How long a client waits for a primary before it gets an error (5000). "+
 			"By default it follows the sentinels' recover-within-milliseconds, if they have one. "+
 			"In strict mode a kept session by default outlasts down-after-milliseconds."),

@@ -54,6 +54,8 @@ type frontArgs struct {
 	tls, keepSessions, waitIsSet bool
 	httpPort                     int
 	httpBind, reloadSocket       string
+	unixSocket, unixPermText     string
+	unixPerm                     os.FileMode
 	certs                        certs.Settings
 }
 
@@ -63,6 +65,8 @@ func (a *frontArgs) flags() []cli.Flag {
 		&cli.StringFlag{Name: "name", Destination: &a.name},
 		&cli.IntFlag{Name: "port", Destination: &a.port},
 		&cli.StringFlag{Name: "bind", Value: "127.0.0.1", Destination: &a.bind},
+		&cli.StringFlag{Name: "unixsocket", Destination: &a.unixSocket},
+		&cli.StringFlag{Name: "unixsocketperm", Value: "0", Destination: &a.unixPermText},
 		&cli.IntFlag{Name: "wait-milliseconds", Value: 5000, Destination: &a.waitMs, Action: func(*cli.Context, int) error {
 			a.waitIsSet = true
 			return nil
@@ -90,8 +94,8 @@ func (a *frontArgs) parse(args []string) (o front.Options, err error) {
 		return o, err
 	case len(rest) > 0:
 		return o, fmt.Errorf("%q is no option", rest[0])
-	case a.sentinels == "" || a.name == "" || a.port == 0:
-		return o, errors.New("--sentinels, --name and --port are required")
+	case a.sentinels == "" || a.name == "" || a.port == 0 && a.unixSocket == "":
+		return o, errors.New("--sentinels, --name and --port are required; --unixsocket can replace --port")
 	case a.user != "" && o.Password == "":
 		return o, errors.New("--sentinel-user needs a password in " + pages.FrontPassword)
 	case !a.tls && a.certs != certs.Settings{}:
@@ -99,7 +103,8 @@ func (a *frontArgs) parse(args []string) (o front.Options, err error) {
 	case a.tls && a.keepSessions && (a.certs.Cert == "" || a.certs.Key == ""):
 		return o, errors.New("--keep-sessions ends the clients' TLS here, so --tls needs --cert and --key")
 	}
-	if err := errors.Join(inRange("port", a.port, 65535), inRange("io-threads", a.threads, frontThreadsMax),
+	if err := errors.Join(a.parseUnixPerm(), inRange("port", cmp.Or(a.port, 1), 65535),
+		inRange("io-threads", a.threads, frontThreadsMax),
 		inRange("wait-milliseconds", a.waitMs, int(frontWaitMax.Milliseconds())),
 		inRange("drain-milliseconds", cmp.Or(a.drainMs, 1), int(frontDrainMax.Milliseconds())),
 		inRange("maxclients", a.maxClients, frontClientsMax),
@@ -126,6 +131,15 @@ func (a *frontArgs) parse(args []string) (o front.Options, err error) {
 		o.SessionTLS, err = sessionTLS(a.certs)
 	}
 	return o, err
+}
+
+func (a *frontArgs) parseUnixPerm() error {
+	bits, err := strconv.ParseUint(a.unixPermText, 8, 9)
+	if err != nil {
+		return errors.New("--unixsocketperm takes an octal number from 0 to 777")
+	}
+	a.unixPerm = os.FileMode(bits)
+	return nil
 }
 
 func sessionTLS(s certs.Settings) (*front.SessionTLS, error) {
@@ -210,13 +224,11 @@ func (a *frontArgs) serve(ctx context.Context, o front.Options, settings reload.
 	if err != nil {
 		return err
 	}
-	var listeners []net.Listener
-	for host := range strings.SplitSeq(a.bind, ",") {
-		l, err := listen(process, strings.TrimSpace(host), a.port)
-		if err != nil {
-			return err
-		}
-		listeners = append(listeners, l)
+	listeners, err := a.listenForClients(process)
+	if err != nil {
+		return err
+	}
+	for _, l := range listeners {
 		o.Log.Info().Stringer("address", l.Addr()).Str("name", o.Name).Msg("The front port is ready to accept connections")
 	}
 	if a.httpPort != 0 {
@@ -231,6 +243,26 @@ func (a *frontArgs) serve(ctx context.Context, o front.Options, settings reload.
 		Settings: settings, PasswordVariable: pages.FrontPassword, Socket: a.reloadSocket,
 		Ready: func() { shell.TellReady(o.Log, config) },
 	}, o, listeners)
+}
+
+func (a *frontArgs) listenForClients(process *reload.Process) (listeners []net.Listener, err error) {
+	if a.port != 0 {
+		for host := range strings.SplitSeq(a.bind, ",") {
+			l, err := listen(process, strings.TrimSpace(host), a.port)
+			if err != nil {
+				return nil, err
+			}
+			listeners = append(listeners, l)
+		}
+	}
+	if a.unixSocket != "" {
+		l, err := process.ListenUnix(a.unixSocket, a.unixPerm)
+		if err != nil {
+			return nil, fmt.Errorf("--unixsocket: %w", err)
+		}
+		listeners = append(listeners, l)
+	}
+	return listeners, nil
 }
 
 // listen opens a port on one address. As in a server's bind directive, 0.0.0.0 means only IPv4 and :: only IPv6.

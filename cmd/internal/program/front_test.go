@@ -18,6 +18,9 @@ func TestFrontRefusesBadOptions(t *testing.T) {
 	const valid = "--sentinels a:1 --name m --port 1 "
 	for args, want := range map[string]string{
 		"--name m --port 1":               "are required",
+		"--sentinels a:1 --name m":        "are required",
+		valid + "--unixsocketperm 668":    "octal number",
+		valid + "--unixsocketperm 1000":   "octal number",
 		valid + "extra":                   `"extra" is no option`,
 		valid + "--wait 1":                "not defined",
 		valid + "--port 65536":            "--port takes a number from 1 to 65535",

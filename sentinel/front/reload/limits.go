@@ -9,6 +9,8 @@ const (
 	// to drain.
 	retiredMax = 16
 
+	// pathBytesMax is the longest path of a Unix socket on Linux.
+	pathBytesMax = 107
 	// socketsMax is the most descriptors that Linux passes in one message.
 	socketsMax = 253
 	// messageBytesMax is the size of the buffer for the sockets' names in one message.

@@ -57,6 +57,7 @@ func (s *parent) reload(ctx, stopping context.Context, settings Settings) error 
 		s.log.Error().Err(err).Msg("The reload has failed, and has changed nothing")
 		return err
 	}
+	s.listening.removeFiles(listening)
 	s.listening.close()
 	s.listening = listening
 	next.give(accept)
@@ -80,6 +81,7 @@ func (s *parent) reload(ctx, stopping context.Context, settings Settings) error 
 // stop ends all workers and waits for them. If the current worker has failed, no process accepts clients. The others
 // are then killed, so that the supervisor can restart the service at once.
 func (s *parent) stop(signalled bool) error {
+	s.listening.removeFiles(nil)
 	s.listening.close()
 	var failure error
 	if !signalled && s.current.failure != nil {

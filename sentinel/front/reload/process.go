@@ -42,6 +42,9 @@ type Process struct {
 	inherited sockets
 	// listening holds copies of the sockets that the service listens on, to pass to another process.
 	listening sockets
+	// socketPath and socketPerm describe the Unix socket for clients, if there is one.
+	socketPath string
+	socketPerm os.FileMode
 
 	stops, reloads chan os.Signal
 	// program is the path of the executable that a reload starts.
@@ -75,11 +78,20 @@ func Begin() (*Process, error) {
 
 // Listen is net.Listen for TCP, but reuses the inherited socket if the former process listened on the same address.
 func (p *Process) Listen(network, address string) (net.Listener, error) {
-	l, err := p.inherited.listen(network, address)
+	l, err := p.inherited.take(socketName(network, address), func() (net.Listener, error) {
+		var c net.ListenConfig
+		c.SetMultipathTCP(false)
+		return c.Listen(context.Background(), network, address)
+	})
 	if err != nil {
 		return nil, err
 	}
-	if err := p.listening.add(network, address, l); err != nil {
+	return p.share(socketName(network, address), l)
+}
+
+// share records l for the next process, and returns it.
+func (p *Process) share(name string, l net.Listener) (net.Listener, error) {
+	if err := p.listening.add(name, l); err != nil {
 		return nil, errors.Join(err, l.Close())
 	}
 	return l, nil
@@ -112,6 +124,10 @@ func (p *Process) Run(ctx context.Context, o Options, port front.Options, listen
 func (p *Process) runChild(ctx, stopping context.Context, port front.Options, listeners []net.Listener) error {
 	accepting := make(chan bool, 1)
 	port.Standby = func() bool {
+		if err := p.applyPermissions(); err != nil {
+			port.Log.Error().Err(err).Msg("The Unix socket cannot get the permissions of --unixsocketperm")
+			return false
+		}
 		err := p.parent.sendSockets(p.listening)
 		p.listening.close()
 		return err == nil && <-accepting

@@ -4,10 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"net"
-	"os"
-	"syscall"
 	"time"
 )
 
@@ -58,7 +55,7 @@ func takeRequests(path string) (<-chan request, func(), error) {
 	if path == "" {
 		return nil, func() {}, nil
 	}
-	l, err := listenPrivately(path)
+	l, err := createSocket(path, 0o600) // Only this user may set the front port's arguments and environment.
 	if err != nil {
 		return nil, nil, fmt.Errorf("--reload-socket: %w", err)
 	}
@@ -98,22 +95,4 @@ func readRequest(conn net.Conn) (request, error) {
 		return request{conn: conn}, errors.New("the request is unreadable")
 	}
 	return request{conn: conn, settings: settings}, nil
-}
-
-// listenPrivately opens a Unix socket that only this user can reach, because a request sets the front port's arguments
-// and environment. It replaces a stale socket left by a killed process.
-func listenPrivately(path string) (net.Listener, error) {
-	if path[0] == '@' {
-		return nil, errors.New("any user could reach an abstract socket; name a file")
-	}
-	if info, err := os.Lstat(path); err == nil && info.Mode().Type() == fs.ModeSocket {
-		conn, err := net.Dial("unix", path)
-		if err == nil {
-			_ = conn.Close() // net.Listen below reports that the socket is in use.
-		} else if errors.Is(err, syscall.ECONNREFUSED) {
-			_ = os.Remove(path) // If the file stays, net.Listen below fails.
-		}
-	}
-	defer syscall.Umask(syscall.Umask(0o177)) // The umask is process-wide, but a front port creates no other file.
-	return net.Listen("unix", path)
 }

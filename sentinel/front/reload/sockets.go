@@ -2,9 +2,9 @@ package reload
 
 import (
 	"cmp"
-	"context"
 	"net"
 	"os"
+	"syscall"
 
 	"golang.org/x/sys/unix"
 )
@@ -13,14 +13,11 @@ import (
 // os.File that is passed to a process is made blocking, which would also block the listener that it was copied from.
 type sockets map[string]int
 
-// listen removes the socket for network and address from s and returns it as a listener. If s has none, it opens one.
-func (s sockets) listen(network, address string) (net.Listener, error) {
-	name := socketName(network, address)
+// take removes the named socket from s and returns it as a listener. If s has none, it calls open.
+func (s sockets) take(name string, open func() (net.Listener, error)) (net.Listener, error) {
 	fd, ok := s[name]
 	if !ok {
-		var c net.ListenConfig
-		c.SetMultipathTCP(false)
-		return c.Listen(context.Background(), network, address)
+		return open()
 	}
 	delete(s, name)
 	file := os.NewFile(uintptr(fd), name)
@@ -29,8 +26,8 @@ func (s sockets) listen(network, address string) (net.Listener, error) {
 }
 
 // add stores a copy of l's descriptor in s, which keeps the socket open after l is closed.
-func (s sockets) add(network, address string, l net.Listener) error {
-	raw, err := l.(*net.TCPListener).SyscallConn()
+func (s sockets) add(name string, l net.Listener) error {
+	raw, err := l.(syscall.Conn).SyscallConn()
 	if err != nil {
 		return err
 	}
@@ -40,7 +37,7 @@ func (s sockets) add(network, address string, l net.Listener) error {
 	if err := cmp.Or(err, failure); err != nil {
 		return err
 	}
-	s[socketName(network, address)] = copied
+	s[name] = copied
 	return nil
 }
 
