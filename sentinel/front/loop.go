@@ -48,8 +48,8 @@ func newLoop(d *dispatcher, index int) (*loop, error) {
 		return nil, err
 	}
 	l := &loop{
-		poller: p, dispatcher: d, index: index, jobs: make(chan func(), handedMax), input: make([]byte, core.ReadMax),
-		started: time.Now(),
+		poller: p, dispatcher: d, index: index, jobs: make(chan func(), handedMax),
+		input: make([]byte, core.LinkReadMax), started: time.Now(),
 	}
 	l.pool = core.NewPool(&poolShell{loop: l}, d.port.options.Name)
 	l.followRoute()

@@ -10,6 +10,9 @@ import (
 const (
 	// ReadMax is the most bytes read from one socket, or flushed to it, in one turn of a loop.
 	ReadMax = 256 << 10
+	// LinkReadMax replaces it for reading a shared link, and is about a server's largest batch. A reply that a read cuts
+	// in two is copied, and reaches its client in several writes.
+	LinkReadMax = 2 * ReadMax
 	// aheadMax is the number of unsent request bytes at which a session stops reading from its client.
 	aheadMax = 64 << 10
 	// DetachedAheadMax replaces aheadMax while a session is between two servers and its loop is within readAheadMax. A

@@ -119,7 +119,7 @@ func (k *Link) Serve(readable bool) {
 	if !readable {
 		return
 	}
-	piece, err := k.socket.Read(ReadMax)
+	piece, err := k.socket.Read(LinkReadMax)
 	if err == nil {
 		k.watch.hear() // Part of a TLS record counts too, though it yields no bytes yet.
 	}
