@@ -38,6 +38,9 @@ func (s *Stream) ID() uint32 { return s.id }
 // Stalled reports whether the stream has to wait for credit.
 func (s *Stream) Stalled() bool { return s.credit == 0 }
 
+// Allowed is how many more bytes the other end may send.
+func (s *Stream) Allowed() int { return int(s.allowed) }
+
 // Receive accounts for n received bytes. It returns ErrWindow if they exceed the credit granted.
 func (s *Stream) Receive(n int) error {
 	if n > int(s.allowed) {

@@ -32,6 +32,8 @@ const (
 	// before it begins another, so that few are held at a time and they stay in the CPU's cache.
 	longReplyMin    = 128 << 10
 	longReplyWindow = 2 << 20
+	// idleCreditMin is how many bytes a server may always send to an idle session whose client keeps up.
+	idleCreditMin = mux.InitialWindow / 2
 	// confirmAfter is the longest delay before a session confirms its latest recovery point to the server, which can then
 	// free what it keeps for a recovery. It applies if, since the last confirmation, the session has run a write or
 	// received more than unconfirmedMax bytes.

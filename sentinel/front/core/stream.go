@@ -32,8 +32,8 @@ func (t *stream) advance() {
 		}
 		s.stall = nil
 	}
-	hasNews := k.outbox.Replenish(&t.account, s.replies.backlog(), s.replies.window())
 	sends := s.hasUnsent() && !t.account.Stalled()
+	hasNews := t.needsCredit() && k.outbox.Replenish(&t.account, s.replies.backlog(), s.replies.window())
 	if s.phase == live && s.recoveryPoints.confirm(&s.frames.Progress, s.pool.Now, sends || hasNews) {
 		k.outbox.Confirm(&t.account, s.recoveryPoints.count)
 		hasNews = true
@@ -47,6 +47,13 @@ func (t *stream) advance() {
 		return
 	}
 	k.pool.links.queue(k)
+}
+
+// needsCredit is false while the server has nothing to answer, and room for what it may send unasked. The credit then
+// goes with the next request, which saves a write and a wake-up of the server.
+func (t *stream) needsCredit() bool {
+	s := t.session
+	return s.phase != live || s.hasUnsent() || !s.isAtRest(keep.Idle) || t.account.Allowed() < idleCreditMin
 }
 
 func (t *stream) release(token keep.RecoveryToken) {
