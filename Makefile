@@ -250,7 +250,7 @@ compat: ## beside a real Valkey (VALKEY=<its folder>) and Redis: replies, links,
 bench: build ## Go benchmarks; the server under load, beside an empty one, VALKEY=<its folder> and REDIS=<its folder>; without ARGS, whole fleets and the front port
 	go test -run '^$$' -bench '$(BENCH)' -benchmem -benchtime 200ms $(PKG)
 	go run ./tools/bench -ours bin $(if $(VALKEY),-theirs $(abspath $(VALKEY))) $(if $(REDIS),-redis $(abspath $(REDIS))) $(ARGS)
-	$(if $(ARGS),,go run ./tools/benchha -ours bin $(if $(VALKEY),-theirs $(abspath $(VALKEY))) -only fleets,front)
+	$(if $(ARGS),,go run ./tools/benchha -ours bin $(if $(VALKEY),-theirs $(abspath $(VALKEY))) -only fleets-socket,fleets,front)
 
 # What a fleet runs: ours, or the programs in VALKEY=<folder>.
 FLEET := go run ./tools/fleet -bin $(if $(VALKEY),$(abspath $(VALKEY)),bin -http -shipped) $(if $(filter-out 0,$(STRICT)),-strict) \

@@ -47,21 +47,43 @@ var fleetLoads = []fleetLoad{
 	{"GET of 100 KB", "-c 10 -r 50", getCommand},
 }
 
+// entrances holds the options by which valkey-benchmark reaches our fleet, and theirs.
+type entrances [2][]string
+
+// access prepares the entrances of two fleets that have yet to start.
+type access func(r *rig, ours, theirs *ha.Fleet) (entrances, error)
+
+// throughProxies leads to the TCP port of our front port, and to an HAProxy before their primary.
+func throughProxies(r *rig, ours, theirs *ha.Fleet) (entrances, error) {
+	proxy := r.newProcess()
+	r.server = newProcess(theirs.Servers[0].Port())
+	err := r.startProxy(proxy, haproxyConfig, "haproxy", "-db", "-f")
+	return entrances{{"-p", strconv.Itoa(ours.Front.Port())}, {"-p", strconv.Itoa(proxy.Port())}}, err
+}
+
+// throughSocket leads to the Unix socket of our front port, and straight to their primary.
+func throughSocket(r *rig, ours, theirs *ha.Fleet) (entrances, error) {
+	socket := filepath.Join(r.dir, "front.sock")
+	ours.Options.FrontArguments = []string{"--unixsocket", socket}
+	return entrances{{"-s", socket}, {"-p", strconv.Itoa(theirs.Servers[0].Port())}}, nil
+}
+
 // compareFleets prints a table of rates: of our fleet with the settings for exactly once, and of an asynchronous fleet
-// of -theirs behind HAProxy.
-func compareFleets(ctx context.Context, r *rig) error {
+// of -theirs.
+func (by access) compareFleets(ctx context.Context, r *rig) error {
 	if r.theirs == "" {
 		fmt.Printf("%-20s SKIPPED: it needs -theirs\n", r.title)
 		return nil
 	}
-	everysec, err := r.fleetRates(ctx, "everysec")
+	everysec, err := r.fleetRates(ctx, by, "everysec")
 	if err != nil {
 		return err
 	}
-	always, err := r.fleetRates(ctx, "always")
+	always, err := r.fleetRates(ctx, by, "always")
 	if err != nil {
 		return err
 	}
+	fmt.Printf("%s:\n\n", r.title)
 	fmt.Print("| work | requests/s | ÷ Valkey's fleet | with `appendfsync always` | ÷ Valkey's fleet |\n",
 		"|---|--:|--:|--:|--:|\n")
 	for i, l := range fleetLoads {
@@ -76,7 +98,7 @@ type rates struct{ ours, theirs float64 }
 func (r rates) String() string { return fmt.Sprintf("%.0f | %.2f", r.ours, r.ours/r.theirs) }
 
 // fleetRates starts both fleets with the given appendfsync, and measures each of fleetLoads.
-func (r *rig) fleetRates(ctx context.Context, fsync string) (all []rates, err error) {
+func (r *rig) fleetRates(ctx context.Context, by access, fsync string) (all []rates, err error) {
 	const downAfter = 5 * time.Second // as in the role and the chart
 	lines := "save \"\"\nappendonly yes\nappendfsync " + fsync + "\n"
 	ours, err := ha.Create(filepath.Join(r.dir, "ours-"+fsync), ha.Options{
@@ -89,9 +111,8 @@ func (r *rig) fleetRates(ctx context.Context, fsync string) (all []rates, err er
 	if err = errors.Join(err, theirErr); err != nil {
 		return nil, err
 	}
-	proxy := r.newProcess()
-	r.server = newProcess(theirs.Servers[0].Port())
-	if err := r.startProxy(proxy, haproxyConfig, "haproxy", "-db", "-f"); err != nil {
+	to, err := by(r, ours, theirs)
+	if err != nil {
 		return nil, err
 	}
 	for _, f := range []*ha.Fleet{ours, theirs} {
@@ -104,7 +125,7 @@ func (r *rig) fleetRates(ctx context.Context, fsync string) (all []rates, err er
 		}
 	}
 	for _, l := range fleetLoads {
-		measured, err := l.measure(ctx, r, [2]int{ours.Front.Port(), proxy.Port()})
+		measured, err := l.measure(ctx, r, to)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", l.name, err)
 		}
@@ -113,15 +134,15 @@ func (r *rig) fleetRates(ctx context.Context, fsync string) (all []rates, err er
 	return all, nil
 }
 
-// measure sends the load to our port and to theirs by turns. Each run has as many requests as the one before has got
+// measure sends the load to our fleet and to theirs by turns. Each run has as many requests as the one before has got
 // through in a second. The first rounds only find that number.
-func (l fleetLoad) measure(ctx context.Context, r *rig, ports [2]int) (rates, error) {
+func (l fleetLoad) measure(ctx context.Context, r *rig, to entrances) (rates, error) {
 	const trials, requestsMin = 2, 1000
 	seen := [2][]float64{{0}, {0}}
 	for round := range trials + r.rounds {
-		for turn := range ports {
-			i := (round + turn) % len(ports)
-			rate, err := l.send(ctx, r.generator(), ports[i], max(int(seen[i][round]), requestsMin))
+		for turn := range to {
+			i := (round + turn) % len(to)
+			rate, err := l.send(ctx, r.generator(), to[i], max(int(seen[i][round]), requestsMin))
 			if err != nil {
 				return rates{}, err
 			}
@@ -132,9 +153,8 @@ func (l fleetLoad) measure(ctx context.Context, r *rig, ports [2]int) (rates, er
 }
 
 // send returns the requests a second that the generator reports.
-func (l fleetLoad) send(ctx context.Context, generator string, port, requests int) (float64, error) {
-	args := slices.Concat([]string{"--csv", "-p", strconv.Itoa(port), "-n", strconv.Itoa(requests)},
-		strings.Fields(l.options), l.command)
+func (l fleetLoad) send(ctx context.Context, generator string, entrance []string, requests int) (float64, error) {
+	args := slices.Concat(entrance, []string{"--csv", "-n", strconv.Itoa(requests)}, strings.Fields(l.options), l.command)
 	out, err := exec.CommandContext(ctx, generator, args...).CombinedOutput()
 	if err != nil {
 		return 0, fmt.Errorf("%w: %s", err, out)
