@@ -9,6 +9,7 @@ import (
 	"valkey/frontend/netloop/flow"
 	"valkey/frontend/resp"
 	"valkey/internal/invariant"
+	"valkey/internal/sockets"
 )
 
 // Conn is one client's connection. Fields and methods belong to its loop unless they say otherwise.
@@ -51,8 +52,8 @@ type Conn struct {
 	activeAt uint32
 	// bufferPos is the connection's index in Loop.buffered, or -1.
 	bufferPos int32
-	// servedIn is the number of the [pacer]'s measurement window in which the connection last had an event.
-	servedIn uint32
+	// servedIn is the number of the pacer's measurement window in which the connection last had an event.
+	servedIn sockets.PaceMark
 	// hungUp is the value that HasHungUp returns.
 	hungUp atomic.Bool
 

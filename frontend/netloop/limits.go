@@ -140,13 +140,4 @@ const (
 	partWindow     = 20 * time.Millisecond
 	partBusyShare  = 2
 	arrivalsMax    = 16
-
-	// The settings of the pacer. A loop pauses to let requests accumulate if it was busy for 1/paceBusyShare of the last
-	// paceWindow. The pause is 1/paceRoundShare of the time in which every active connection is served once, and at most
-	// pauseMax. A pause below pauseMin gains nothing, and is skipped.
-	paceWindow     = time.Millisecond
-	paceBusyShare  = 3
-	paceRoundShare = 12
-	pauseMin       = 20 * time.Microsecond
-	pauseMax       = 50 * time.Microsecond
 )

@@ -90,7 +90,7 @@ type Loop struct {
 	// nextTick is when Handler.Tick is due. Only loop 0 uses it.
 	nextTick time.Duration
 	now      time.Duration // time of the last clock reading
-	pacer    pacer
+	pacer    sockets.Pacer
 	// turns counts the non-idle loop iterations in the current and in the previous period of sweepEvery.
 	turns [2]int
 	ready int // number of events in the last turn
@@ -188,7 +188,7 @@ func (l *Loop) turn(n int) {
 	now := time.Since(l.started)
 	l.now = now
 	l.ready = n
-	l.pacer.end(now, now-woke)
+	l.pacer.End(now, now-woke)
 	l.spent.Add(int64(now - woke))
 	if l.Index == 0 && (now >= l.nextTick || l.server.tickNow.Load()) {
 		l.server.tickNow.Store(false)
@@ -257,7 +257,7 @@ func (l *Loop) poll(timeout time.Duration) int {
 	}
 	l.parker.leave()
 	if timeout > 0 {
-		l.pacer.wait(l.ready)
+		l.pacer.Wait(l.ready)
 	}
 	return l.waiter.Wait(l.epfd, l.events, timeout)
 }
@@ -286,7 +286,7 @@ func (l *Loop) serveEvents(c *Conn, events uint32) {
 	if events&unix.EPOLLOUT != 0 {
 		l.flush(c)
 	}
-	l.pacer.serve(c)
+	l.pacer.Serve(&c.servedIn)
 	if events&unix.EPOLLIN != 0 {
 		l.readable(c)
 	}

@@ -1,4 +1,4 @@
-package netloop
+package sockets
 
 import (
 	"testing"
@@ -27,12 +27,12 @@ func TestPacer(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			begun := time.Hour
-			p := pacer{begun: begun, window: 1}
-			conns := make([]Conn, max(tt.conns, 1))
+			p := Pacer{begun: begun, window: 1}
+			conns := make([]PaceMark, max(tt.conns, 1))
 			for i := range tt.turns {
-				p.serve(&conns[i%len(conns)])
+				p.Serve(&conns[i%len(conns)])
 			}
-			p.end(begun+tt.elapsed, tt.took)
+			p.End(begun+tt.elapsed, tt.took)
 			if p.pause != tt.want || p.crowd != tt.conns {
 				t.Errorf("pause %v, want %v; crowd %d, want %d", p.pause, tt.want, p.crowd, tt.conns)
 			}
@@ -45,12 +45,12 @@ func TestPacer(t *testing.T) {
 
 // A connection that was served in the previous window is counted again in the next.
 func TestPacerCountsEachWindow(t *testing.T) {
-	var c Conn
-	p := pacer{window: 1}
+	var c PaceMark
+	p := Pacer{window: 1}
 	for range 3 {
-		p.serve(&c)
-		p.serve(&c)
-		p.end(p.begun+paceWindow, 0)
+		p.Serve(&c)
+		p.Serve(&c)
+		p.End(p.begun+paceWindow, 0)
 		if p.crowd != 1 {
 			t.Fatalf("crowd %d", p.crowd)
 		}
