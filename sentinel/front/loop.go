@@ -35,6 +35,10 @@ type loop struct {
 	rereads []*wire
 	doors   []*door
 
+	pacer sockets.Pacer
+	// served counts the events of clients in this turn.
+	served int
+
 	blocks bytequeue.Pool
 	// input is the read buffer that all of the loop's wires share.
 	input []byte
@@ -83,6 +87,10 @@ func (l *loop) run(ctx context.Context) {
 			ready = events[:sockets.Poll(l.epoll, events[:])]
 			hasRung, more = l.dispatchAll(ready) || hasRung, len(ready) > 0
 		}
+		// Each batch wakes the primary and its replicas, so a small one among many busy clients waits for company.
+		if l.pacer.Wait(l.served) {
+			hasRung = l.dispatchAll(events[:sockets.Poll(l.epoll, events[:])]) || hasRung
+		}
 		if hasRung && ctx.Err() != nil {
 			return
 		}
@@ -97,6 +105,9 @@ func (l *loop) run(ctx context.Context) {
 			}
 		}
 		l.pool.EndTurn()
+		now := time.Since(l.started)
+		l.pacer.End(now, now-l.pool.Now)
+		l.served = 0
 	}
 }
 
@@ -124,6 +135,10 @@ func (l *loop) dispatch(w *wire, events uint32) {
 	}
 	if events&^unix.EPOLLIN != 0 {
 		w.flush()
+	}
+	if _, isClient := w.owner.(*core.Session); isClient {
+		l.served++
+		l.pacer.Serve(&w.servedIn)
 	}
 	w.owner.Serve(events&^unix.EPOLLOUT != 0)
 }

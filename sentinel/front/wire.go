@@ -23,7 +23,8 @@ type wire struct {
 	unsent bytequeue.Queue
 	fd     int32
 	// events is the mask registered with epoll. It is 0 until the wire is registered.
-	events uint32
+	events   uint32
+	servedIn sockets.PaceMark
 
 	// failed means that nothing more can be written. Input that has already arrived can still be read.
 	failed bool
