@@ -293,6 +293,10 @@ func (p *Primary) Acknowledged(cl *session.Client) {
 	if f == nil {
 		return
 	}
+	if f.Streams() { // In strict mode every write is acknowledged, and the core would have nothing to decide.
+		p.Engine.Repl.RefreshGoodReplicas()
+		return
+	}
 	p.lookAfterCopy(f) // The replica may acknowledge its snapshot before Feed has noticed that it was sent.
 	p.step(core.Acked{F: &f.Follower})
 }

@@ -46,6 +46,9 @@ type Follower struct {
 // Refused reports whether the replica's snapshot could not be started. It is disconnected once the error has been sent.
 func (f *Follower) Refused() bool { return f.refused }
 
+// Streams reports whether the replica is online, and its stream has begun.
+func (f *Follower) Streams() bool { return f.State == session.ReplicaOnline && !f.onAck }
+
 // Copy returns the snapshot that the replica waits for or is being sent, or nil.
 func (f *Follower) Copy() *Copy { return f.copy }
 
