@@ -251,6 +251,7 @@ bench: build ## Go benchmarks; the server under load, beside an empty one, VALKE
 	go test -run '^$$' -bench '$(BENCH)' -benchmem -benchtime 200ms $(PKG)
 	go run ./tools/bench -ours bin $(if $(VALKEY),-theirs $(abspath $(VALKEY))) $(if $(REDIS),-redis $(abspath $(REDIS))) $(ARGS)
 	$(if $(ARGS),,go run ./tools/benchha -ours bin $(if $(VALKEY),-theirs $(abspath $(VALKEY))) -only fleets-socket,fleets,front)
+	$(if $(ARGS),,@if [ $$EUID = 0 ]; then $(MAKE) bench-faults ONLY=Absences; else echo "!!! SKIPPED the installed fleet: it needs root"; fi)
 
 # What a fleet runs: ours, or the programs in VALKEY=<folder>.
 FLEET := go run ./tools/fleet -bin $(if $(VALKEY),$(abspath $(VALKEY)),bin -http -shipped) $(if $(filter-out 0,$(STRICT)),-strict) \
@@ -320,10 +321,10 @@ bench-ha: build ## failover times of a fleet, beside another one when VALKEY=<it
 	go run ./tools/benchha -ours bin $(if $(VALKEY),-theirs $(abspath $(VALKEY))) $(ARGS)
 
 .PHONY: bench-faults
-bench-faults: packages ## fleets of the role with "exactly once", under faults and heavy work (ONLY=Faults|QuickFaults|HeavyWork, ARGS="-faults 10"); needs root and Docker
+bench-faults: packages ## fleets of the role with "exactly once", under faults and heavy work (ONLY=Faults|QuickFaults|HeavyWork|Absences, ARGS="-faults 10"); needs root and Docker
 	@mkdir -p .logs
 	go test -C testenv/installed -vet=off -tags $(TAGS),dist -v -timeout 0 -artifacts -outputdir '$(abspath .logs)' \
-		-run '^TestRoleUnder$(ONLY)' -timed -seed $(SEED) -faults 100 -quick-faults 30 -minutes 30 -megabytes 2048 $(ARGS)
+		-run '^TestRoleUnder$(ONLY)' -timed -seed $(SEED) -faults 100 -quick-faults 30 -minutes 30 -megabytes 2048 -away 2m $(ARGS)
 
 .PHONY: pgo
 pgo: ## record cmd/valkey-server/default.pgo, which the build optimises for, under load over a Unix socket
