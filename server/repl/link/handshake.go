@@ -113,7 +113,7 @@ type Answer struct {
 	DB int
 	// Junction, unless empty, is the repl.Junction to which the replica must rewind before the stream resumes.
 	Junction string
-	// Goal, unless 0, makes the resumption a catch-up: the stream up to this offset stands for the snapshot of a full sync.
+	// Goal, unless 0, makes the resumption a catch-up: the stream up to this offset stands for a snapshot.
 	Goal int64
 
 	// clientID is the primary's client id for the second connection, under which it reserves the stream.
