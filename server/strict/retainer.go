@@ -52,7 +52,7 @@ func (r *retainer) expire(now time.Duration) {
 	case r.retention.IsReleased():
 		r.absentees.Forget()
 		why = "memory is short, or limited by ulimit or strict overcommit"
-		if r.breaks != h.Breaks() {
+		if r.breaks != h.Breaks() || !h.Active() {
 			why = "the data was replaced"
 		}
 	case h.CatchingUp():
