@@ -39,7 +39,7 @@ type Run struct {
 	isEarly bool
 }
 
-// Begin waits as long as the failure of the last run demands, and says so on log. sleep returns false if the unit is
+// Begin waits for the back-off that follows a failure, and says so on log. sleep returns false if the unit is
 // stopped first. Read the configuration afterwards, since it may be mended meanwhile.
 func Begin(log io.Writer, sleep func(time.Duration) bool) (*Run, error) {
 	folder, _, _ := strings.Cut(os.Getenv("RUNTIME_DIRECTORY"), ":")

@@ -54,6 +54,7 @@ func (c *CatchUp) Pays(offset int64, work time.Duration) bool {
 	bytes := float64(max(offset-c.sampled, 1))
 	rest := (c.work + c.wait).Seconds() * float64(c.Goal-offset) / bytes
 	fullSync := c.fullSync.Seconds() + c.wait.Seconds()*float64(c.snapshotBytes)/bytes
-	c.sampled, c.work, c.wait = offset, 0, 0
+	c.sampled = offset
+	c.work, c.wait = 0, 0
 	return rest <= fullSync
 }

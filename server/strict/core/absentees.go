@@ -57,7 +57,7 @@ func (a *Absentees) GiveUp(offset int64, since time.Duration) bool {
 // Forget gives up all absent servers.
 func (a *Absentees) Forget() { a.list = nil }
 
-// Oldest returns the offset at which the first of the absent servers left. ok is false if there is none.
+// Oldest returns the offset of the earliest departure. ok is false if no server is absent.
 func (a *Absentees) Oldest() (offset int64, ok bool) {
 	if len(a.list) == 0 {
 		return 0, false
