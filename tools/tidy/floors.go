@@ -314,6 +314,7 @@ var rooms = []room{
 		"cli/clusternodes", "cli/remote", "cli/report", "cli/retry",
 	}},
 	{path: "cli/...", floor: 5, never: slices.Concat(controlPlane, dataPlane)},
+	{path: "archive/place", floor: 1, may: []string{"internal/vfs"}},
 	{path: "cmd/...", floor: floorMain, same: true},
 
 	{path: "frontend/command/commandtest", floor: floorT},
