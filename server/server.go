@@ -164,7 +164,7 @@ func New(o Options) (*Server, error) {
 		Config: c, Engine: s.engine, Storage: &s.storage, FS: s.fs, Log: s.log, Wake: s.loops.Wake, Pause: &s.pause,
 		Awaited: func() bool { return s.awaitsReplicas() || s.uploads.HoldsWrites() }, Users: &s.users,
 		Sessions: &s.sessions.Protector, LacksSet: s.strict.LacksSet, AcceptedSet: s.strict.AcceptedSet,
-		LacksSpare: s.strict.LacksSpare,
+		LacksSpare: s.strict.LacksSpare, Leads: s.strict.Leads, Committed: s.strict.Committed,
 	})
 	s.uploads.Open(&s.storage, s.primary.DropAll)
 	book := &names.Book{Warn: func(address string) { s.log.Warn().Str("peer", address).Msg(names.Warning) }}

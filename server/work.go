@@ -13,6 +13,9 @@ import (
 func (s *Server) before() {
 	s.leaseCheckedNs = s.engine.Front.LastNs
 	s.strict.Begin()
+	if s.failover.State() != core.WaitingForSync && s.shutdown.UntilMs == 0 && !s.shutdown.Done {
+		s.primary.Archivers.Stamp()
+	}
 	if o := &s.engine.Observers; o.WantAnnouncements() {
 		o.Announce(observe.Announcement{Kind: observe.BatchBegins})
 	}

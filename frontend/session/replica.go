@@ -70,6 +70,8 @@ type Replica struct {
 	TakesSlowCalls bool
 	// Bus is where a node of a strict cluster listens for other nodes. It is zero for any other replica.
 	Bus BusAddress
+	// Archiver is nil unless the client is valkey-archive, which gets the stream but does not count as a replica.
+	Archiver *Archiver
 
 	// RDBOnly says that the client wants no stream after the snapshot.
 	RDBOnly bool
@@ -94,6 +96,14 @@ type Replica struct {
 
 	// Stream is the replica's cursor in the replication stream, or nil before the stream is sent.
 	Stream Stream
+}
+
+// Archiver is what valkey-archive has said of itself.
+type Archiver struct {
+	// Place identifies its folder or bucket, and ID its process.
+	Place, ID uint64
+	// Newest is the Unix time of the last second that can be restored, or 0 if it knows none.
+	Newest int64
 }
 
 // BusAddress is an address on the cluster bus.

@@ -44,7 +44,7 @@ func (e *Engine) Disconnect(cl *session.Client) {
 	}
 	e.discard(cl)
 	e.Monitors.Remove(cl)
-	if cl.IsReplica() && e.Repl.Remove(cl) {
+	if cl.IsReplica() && (e.Repl.Remove(cl) || cl.Replica.Archiver != nil) {
 		e.Replicas.Dropped(cl)
 	}
 	e.Observers.Disconnected(cl)

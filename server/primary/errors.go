@@ -18,3 +18,11 @@ const lineSaveFailed = "-ERR BGSAVE failed, replication can't continue\r\n"
 // "NOMASTERLINK" makes the replica retry later instead of falling back to SYNC.
 const errNotShard = resp.Error("NOMASTERLINK This server is a shard of a strict cluster: its replicas need this " +
 	"release, cluster-enabled yes and min-sync-replicas")
+
+// Wire errors for valkey-archive.
+const (
+	errNothingCommitted = resp.Error("ERR An archiver needs a strict primary whose replicas are in sync")
+	errPlaceTaken       = resp.Error("ERR Another archiver writes to that place")
+	errManyArchivers    = resp.Error("ERR Too many archivers")
+	errCannotForget     = resp.Error("ERR Only a primary that takes writes can forget an archive")
+)

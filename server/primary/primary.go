@@ -40,6 +40,10 @@ type Options struct {
 	LacksSet func() bool
 	// LacksSpare reports whether the server is a strict primary whose in-sync set cannot do without any member.
 	LacksSpare func() bool
+	// Leads reports whether the server is a strict primary that has an in-sync set.
+	Leads func() bool
+	// Committed returns the offset that all members of that set have, or 0.
+	Committed func() int64
 	// AcceptedSet returns the number of the in-sync set that the server waits to lead, or zero.
 	AcceptedSet func() syncset.Number
 	Users       Users
@@ -49,6 +53,8 @@ type Options struct {
 // Primary serves this server's replicas. All methods need the engine lock.
 type Primary struct {
 	Options
+	Archivers Archivers
+
 	core    core.Primary
 	history *repl.History
 	// outOfBand is the log of messages that tell the replicas which session requests have run (receipts). It is nil until
@@ -90,6 +96,7 @@ type Primary struct {
 func (p *Primary) Open(o Options) {
 	p.Options = o
 	p.history = o.Engine.History
+	p.Archivers.open(p)
 	p.reservationTime = reservationTime
 	p.copies, p.reservations = make(map[*core.Copy]*transfer), make(map[uint64]*reservation)
 }
@@ -130,6 +137,9 @@ func (p *Primary) Feed(nowMs clock.Instant, quiet bool) (nextMs clock.Instant) {
 		p.progress = false
 		e.Repl.RefreshGoodReplicas()
 		e.CheckReplicaWaits()
+	}
+	if stampMs := p.Archivers.feed(nowMs); stampMs != 0 {
+		return min(stampMs, p.nextSecondMs)
 	}
 	return p.nextSecondMs
 }
@@ -288,6 +298,10 @@ func (p *Primary) mayAsk() bool {
 
 // Acknowledged is called when the replica cl has acknowledged an offset.
 func (p *Primary) Acknowledged(cl *session.Client) {
+	if cl.Replica.Archiver != nil {
+		p.Archivers.acknowledged(cl.Replica)
+		return
+	}
 	p.progress = true
 	f := followerOf(cl)
 	if f == nil {
@@ -304,6 +318,10 @@ func (p *Primary) Acknowledged(cl *session.Client) {
 // Dropped is called when the replica cl has disconnected.
 func (p *Primary) Dropped(cl *session.Client) {
 	f := followerOf(cl)
+	if f.Archiver != nil {
+		p.Archivers.dropped(f)
+		return
+	}
 	f.conn.SetSource(nil)
 	if f.reader != nil && !p.postpone(cl.ID) {
 		p.history.End(f.reader)
@@ -315,8 +333,9 @@ func (p *Primary) Dropped(cl *session.Client) {
 	p.step(core.Gone{F: &f.Follower})
 }
 
-// DropAll disconnects all replicas. They reconnect and send PSYNC again.
+// DropAll disconnects all replicas and archivers. They reconnect and send PSYNC again.
 func (p *Primary) DropAll() {
+	p.Archivers.dropAll()
 	for _, cl := range slices.Clone(p.Engine.Repl.Replicas()) {
 		p.Engine.Front.Kill(cl)
 	}

@@ -22,6 +22,9 @@ func (p *Primary) Synchronize(cl *session.Client, y engine.Sync) error {
 	if err := p.mayFollow(cl, y); err != nil {
 		return err
 	}
+	if cl.Replica.Archiver != nil {
+		return p.Archivers.synchronize(cl, conn, y)
+	}
 	p.Log.Info().Str("replica", name(cl)).Msg("A replica asks to synchronize")
 	if y.WrongOffset != nil {
 		// Matched by Valkey's tests: the whole text.

@@ -43,12 +43,13 @@ type History struct {
 	// behind says that a command has run whose bytes are not in the stream yet; see SetBehind.
 	behind bool
 	// ahead is how many stream bytes before the current command are not appended yet; see SetAhead.
-	ahead  int64
-	breaks uint64 // see Breaks
-	source Source
-	missed Missed
-	record record
-	holder Holder
+	ahead   int64
+	breaks  uint64 // see Breaks
+	source  Source
+	missed  Missed
+	record  record
+	holder  Holder
+	stamped stamped
 	// unled is set on a strict primary that leads no in-sync set; see SetUnled.
 	unled bool
 
@@ -204,6 +205,7 @@ func (h *History) Adopt(id string, offset int64, db int) {
 	h.source = Source{}
 	h.missed = Missed{}
 	h.record = record{}
+	h.stamped = stamped{}
 	h.Activate()
 }
 

@@ -102,15 +102,16 @@ func (r *Retention) before(offset int64) int {
 	return sort.Search(len(r.pieces), func(i int) bool { return r.pieces[i].end() > offset })
 }
 
-// Advance returns the memory of the stream before offset to the system.
-func (r *Retention) Advance(offset int64) {
+// Need moves the offset before which nothing is needed, in either direction. The returned function gives the memory of
+// what has been dropped back to the system.
+func (r *Retention) Need(offset int64) (free func()) {
 	r.mu.Lock()
-	r.from = max(r.from, offset)
+	defer r.mu.Unlock()
+	r.from = offset
 	n := r.before(offset)
 	gone := r.pieces[:n]
 	r.pieces = slices.Clone(r.pieces[n:])
-	r.mu.Unlock()
-	discard(gone)
+	return func() { discard(gone) }
 }
 
 // Release returns all memory to the system, and ends the Retention.

@@ -49,7 +49,7 @@ func TestCatchUpReadsTheStreamOrIsLost(t *testing.T) {
 			case 1:
 				retention.Release()
 			case 2:
-				retention.Advance(goal * 3 / 4)
+				retention.Need(goal * 3 / 4)()
 			}
 			if !bytes.HasPrefix(stream[r.Offset():], b) {
 				t.Fatalf("seed %d: wrong bytes at %d", seed, r.Offset())

@@ -436,6 +436,17 @@ func (m *Mode) Release(ended syncset.Number) {
 // LacksSet reports whether the server is a primary in strict mode that has been given no in-sync set.
 func (m *Mode) LacksSet() bool { return m.on && m.rules.State() == syncset.Idle }
 
+// Leads reports whether the server is a primary in strict mode that has an in-sync set.
+func (m *Mode) Leads() bool { return m.on && m.rules.State() == syncset.Leading }
+
+// Committed returns the offset that all members of the set that the server leads have, or 0.
+func (m *Mode) Committed() int64 {
+	if !m.Leads() {
+		return 0
+	}
+	return m.rules.Committed()
+}
+
 // LacksSpare reports whether the server is a primary in strict mode whose in-sync set cannot do without any member.
 func (m *Mode) LacksSpare() bool {
 	return m.on && !m.following() && len(m.history.Record().Replicas()) <= int(m.Config.MinSyncReplicas)

@@ -15,14 +15,24 @@ const (
 	// retainedSlack is how many bytes before a server's last acknowledgement are retained too, as far as the backlog has
 	// them. A power cut takes the end of its AOF.
 	retainedSlack = 64 << 20
+
+	// For an archive no full sync makes up for the stream, so at least unarchivedMin bytes may be retained. Beyond the
+	// limit, the oldest go in steps of unarchivedStep.
+	unarchivedMin  = 256 << 20
+	unarchivedStep = 8 << 20
+	// shortagePause is how long nothing is retained for an archive after memory was short.
+	shortagePause = time.Minute
 )
 
-// retainer keeps the stream for the servers that have left the in-sync set, so that they return without a full sync.
-// Every member does, since any may be the primary by then. The engine lock guards it.
+// retainer keeps the stream for the servers that have left the in-sync set, so that they return without a full sync,
+// and for archives that are behind. Every member does, since any may be the primary by then. The engine lock guards it.
 type retainer struct {
 	*Options
 	absentees core.Absentees
-	// retention is nil while no server is awaited. release ends it, without making the engine wait for the kernel.
+	// unarchived is the offset from which the stream is retained for archives, or 0. None is before pausedUntil.
+	unarchived  int64
+	pausedUntil time.Duration
+	// retention is nil while nothing is awaited. release ends it, without making the engine wait for the kernel.
 	retention *repl.Retention
 	release   context.CancelFunc
 	// breaks is the history's count of Breaks when retention began.
@@ -39,6 +49,10 @@ func (r *retainer) follow(now time.Duration) {
 
 // expire gives up the servers that are no longer worth the memory.
 func (r *retainer) expire(now time.Duration) {
+	if offset := r.archivesNeed(now); offset != r.unarchived && !r.Engine.History.CatchingUp() {
+		r.unarchived = offset
+		r.apply()
+	}
 	if r.retention == nil {
 		return
 	}
@@ -48,9 +62,11 @@ func (r *retainer) expire(now time.Duration) {
 	switch {
 	case r.Config.MinSyncReplicas == 0, ttl == 0:
 		r.absentees.Forget()
+		r.unarchived = 0
 		why = "it is switched off"
 	case r.retention.IsReleased():
 		r.absentees.Forget()
+		r.unarchived, r.pausedUntil = 0, now+shortagePause
 		why = "memory is short, or limited by ulimit or strict overcommit"
 		if r.breaks != h.Breaks() || !h.Active() {
 			why = "the data was replaced"
@@ -64,21 +80,38 @@ func (r *retainer) expire(now time.Duration) {
 	default:
 		return
 	}
-	r.Log.Info().Str("reason", why).Msg("The stream is no longer retained for an absent server")
+	r.Log.Info().Str("reason", why).Msg("The stream is no longer retained for an absent server or an archive")
 	r.apply()
 }
 
-// apply begins, shortens or ends the retention, to match the absentees.
+// archivesNeed returns the offset from which the stream should be retained for archives, or 0 while the backlog is
+// plenty.
+func (r *retainer) archivesNeed(now time.Duration) int64 {
+	h := r.Engine.History
+	offset := h.Unarchived(r.Config.ReplRetentionSeconds)
+	if h.Offset()-offset <= r.Config.ReplBacklogSize/2 || now < r.pausedUntil || r.Config.MinSyncReplicas == 0 {
+		return 0
+	}
+	most := max(int64(r.Engine.Store.Used())/retainedParts, unarchivedMin)
+	return max(offset, (h.Offset()-most)/unarchivedStep*unarchivedStep)
+}
+
+// apply begins, shortens or ends the retention, to match the absentees and the archives.
 func (r *retainer) apply() {
 	if r.Config.ReplRetentionSeconds == 0 {
 		r.absentees.Forget()
 	}
 	offset, isAwaited := r.absentees.Oldest()
+	offset -= retainedSlack
+	if r.unarchived != 0 && (!isAwaited || r.unarchived < offset) {
+		offset, isAwaited = r.unarchived, true
+	}
 	switch retention := r.retention; {
 	case isAwaited && retention == nil:
-		r.begin(offset - retainedSlack)
+		r.begin(offset)
 	case isAwaited:
-		r.Engine.Workers.Go(func(context.Context) { retention.Advance(offset - retainedSlack) })
+		free := retention.Need(offset)
+		r.Engine.Workers.Go(func(context.Context) { free() })
 	case retention != nil:
 		r.release()
 		r.retention = nil

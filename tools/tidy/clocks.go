@@ -34,7 +34,7 @@ var wallUsers = []string{
 	"server/commands/search/change.go", "server/commands/search/merge.go", "quorum/core/consensus.go",
 	"server/cluster/nodesfile/", "sentinel/ledger/", "cli/dumps/dump.go", "server/aof/reach.go",
 	"server/persist/newerdump.go", "server/persist/replaced.go", "server/persist/storage.go", "cli/tasks/keyrestore.go",
-	"server/strict/presence.go",
+	"server/strict/presence.go", "server/primary/archivers.go", "server/commands/info/archives.go",
 	// Certificates.
 	"frontend/certs/", "server/certificates.go", "server/commands/info/tls.go",
 	// A random seed.

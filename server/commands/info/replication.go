@@ -213,7 +213,7 @@ func replication(r *reading, b []byte) []byte {
 		b = appendFollower(b, r.Parts, i, c)
 	}
 	b = report.Rows(b, historyFields, r)
-	return b
+	return appendArchives(b, r)
 }
 
 func appendFollower(b []byte, e *engine.Parts, i int, c *session.Client) []byte {

@@ -81,6 +81,10 @@ func replconf(c *engine.Call) error {
 			r.Leeway = string(value)
 		case c.Is(i, "capa"):
 			capability(c, r, value)
+		case c.Is(i, "archiver"):
+			err = introduceArchiver(c, r, value)
+		case c.Is(i, "archives") && c.Is(i+1, "forget"):
+			return forgetArchives(c)
 		case c.Is(i, "ack"):
 			acknowledge(c, r, i)
 			return nil
@@ -88,6 +92,7 @@ func replconf(c *engine.Call) error {
 			if c.Client.Replays { // Only the primary's GETACK is obeyed.
 				c.Server.Topology.SendAck()
 				expectSessions(c, value)
+				noteStamp(c.Server.History, value)
 			}
 			return nil
 		case c.Is(i, "rdb-only"):
@@ -239,6 +244,9 @@ func acknowledge(c *engine.Call, r *session.Replica, i int) {
 		if r.Run != string(c.Argv[i+3]) {
 			r.Run = string(c.Argv[i+3])
 		}
+	}
+	if r.Archiver != nil && i+3 < len(c.Argv) && c.Is(i+2, "newest") {
+		r.Archiver.Newest, _ = integer.Parse(c.Argv[i+3]) // An invalid time counts as none.
 	}
 	r.AckMs = c.Now()
 	c.Server.Replicas.Acknowledged(c.Client)

@@ -1,0 +1,46 @@
+package replication
+
+import (
+	"fmt"
+
+	"valkey/frontend/session"
+	"valkey/server/engine"
+	"valkey/server/repl"
+)
+
+// Archives is the part of the server that serves valkey-archive.
+type Archives interface {
+	// ForgetArchives makes the fleet forget the archives that have no archiver, and returns their number.
+	ForgetArchives() (int, error)
+}
+
+// introduceArchiver handles REPLCONF ARCHIVER <place>,<id>. It is no capability, since a server that ignored it would
+// send uncommitted writes.
+func introduceArchiver(c *engine.Call, r *session.Replica, value []byte) error {
+	var who session.Archiver
+	if _, err := fmt.Sscanf(string(value), "%x,%x", &who.Place, &who.ID); err != nil || c.Client.IsReplica() {
+		return engine.ErrSyntax
+	}
+	r.Archiver = &who
+	return nil
+}
+
+// forgetArchives handles REPLCONF ARCHIVES FORGET.
+func forgetArchives(c *engine.Call) error {
+	archives := engine.Feature[Archives](c.Server)
+	if archives == nil || !c.MayBlock() {
+		return engine.ErrSyntax
+	}
+	n, err := archives.ForgetArchives()
+	if err == nil {
+		c.Reply.Int(int64(n))
+	}
+	return err
+}
+
+// noteStamp handles the argument of the primary's REPLCONF GETACK, if that is a stamp.
+func noteStamp(h *repl.History, text []byte) {
+	if s, ok := repl.ParseStamp(text); ok {
+		h.NoteStamp(s, h.Replaying())
+	}
+}
