@@ -59,6 +59,20 @@ func (g *Group) Sentinels() []client.Target { return g.addrs }
 // Name returns the primary's name, or "" if none was given.
 func (g *Group) Name() string { return g.name }
 
+// For returns the same sentinels, as those of the named primary.
+func (g *Group) For(name string) *Group { return &Group{addrs: g.addrs, name: name, server: g.server} }
+
+// Watched returns the records of the primaries that one of the sentinels watches.
+func (g *Group) Watched() (primaries []Row, err error) {
+	err = g.first(func(_ *client.Target, conn *client.Conn) (err error) {
+		if primaries, err = ownView(conn, "MASTERS"); err == nil && len(primaries) == 0 {
+			return errors.New("it watches no primary")
+		}
+		return err
+	})
+	return primaries, err
+}
+
 // Server returns the connection settings for the primary or replica that r, a row of a SENTINEL reply, describes.
 func (g *Group) Server(r Row) client.Target {
 	t := g.server
@@ -188,14 +202,19 @@ func (r Row) Replicas() (all []Row) {
 		if !ok {
 			break
 		}
-		replica := Row{}
-		for pair := range strings.SplitSeq(line, ",") {
-			name, value, _ := strings.Cut(pair, "=")
-			replica[name] = value
-		}
-		all = append(all, replica)
+		all = append(all, pairs(line))
 	}
 	return all
+}
+
+// pairs parses a value of INFO that has the form name=value,name=value.
+func pairs(line string) Row {
+	r := Row{}
+	for pair := range strings.SplitSeq(line, ",") {
+		name, value, _ := strings.Cut(pair, "=")
+		r[name] = value
+	}
+	return r
 }
 
 // Int returns a field as a number, or 0 if it is missing or not a number.

@@ -48,8 +48,9 @@ type primaryReport struct {
 	past
 	// Promise is null under --check, which asks no server.
 	Promise *promise `json:"promise"`
-	// Returning is empty under --check.
+	// Returning and Archives are empty under --check.
 	Returning []returning `json:"returning"`
+	Archives  []Archive   `json:"archives"`
 }
 
 type replicaReport struct {
@@ -95,6 +96,7 @@ func (k *knowledge) report(w io.Writer) (err error) {
 			r.Primaries[i].past = fleet.past()
 			r.Primaries[i].Promise = new(fleet.promise())
 			r.Primaries[i].Returning = fleet.returning()
+			r.Primaries[i].Archives = fleet.servers[0].info.Archives()
 		}
 	}
 	return json.NewEncoder(w).Encode(r)
@@ -122,6 +124,7 @@ func (k *knowledge) reportPrimary(p Row) (r primaryReport, err error) {
 	r = primaryReport{
 		Name: p["name"], Address: p.Addr(), Health: health(p), Epoch: p.Int("config-epoch"), Warnings: p["warnings"],
 		Replicas: []replicaReport{}, Returning: []returning{},
+		Archives: []Archive{},
 	}
 	if r.Obstacle, err = k.obstacle(p); err != nil {
 		return r, err

@@ -112,6 +112,9 @@ func (k *knowledge) saySurveys(w io.Writer, primaries []Row) error {
 		if past := fleet.past(); past.OldestMs > 0 {
 			fmt.Fprintf(w, "%s: %s\n", name, past)
 		}
+		for _, a := range fleet.servers[0].info.Archives() {
+			fmt.Fprintf(w, "%s: %s\n", name, a)
+		}
 		for _, r := range fleet.returning() {
 			fmt.Fprintf(w, "%s: %s %s\n", name, r.Address, r.Text)
 		}
