@@ -2,6 +2,8 @@ package aof
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"math"
@@ -24,12 +26,23 @@ type Point struct {
 
 // Flush is a FLUSHALL or FLUSHDB that was found in an Archive.
 type Flush struct {
+	// ID names the flush for as long as its file exists, whichever other files come and go.
+	ID int64
 	// What is a description such as "FLUSHALL" or "FLUSHDB of database 3".
 	What string
 	// Unix is the time of the flush, or 0 if the log has no timestamps there.
 	Unix int64
 	// Before is the state before the flush, or before the transaction or script that ran it.
 	Before Point
+}
+
+// FlushIDMin is the lowest Flush.ID. An ID has twelve digits, so it cannot be mistaken for a count of flushes.
+const FlushIDMin = 100_000_000_000
+
+// flushID derives a flush's ID from where and when it was logged.
+func flushID(file string, offset, unix int64) int64 {
+	sum := sha256.Sum256(fmt.Appendln(nil, file, offset, unix))
+	return FlushIDMin + int64(binary.BigEndian.Uint64(sum[:])%(9*FlushIDMin))
 }
 
 // Span is the period of time that one AOF covers, with its base file and its incremental files.
@@ -115,7 +128,7 @@ func (a *Archive) LastFlush() (Flush, error) {
 	for _, g := range slices.Backward(a.generations) {
 		w := g.walk(math.MaxInt64)
 		if w.damage != nil {
-			return Flush{}, fmt.Errorf("the last flush is unknown, so name one by its number: %w", w.damage)
+			return Flush{}, fmt.Errorf("the last flush is unknown, so name one by its ID: %w", w.damage)
 		}
 		if n := len(w.flushes); n > 0 {
 			return w.flushes[n-1], nil

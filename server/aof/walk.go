@@ -152,17 +152,18 @@ func (w *walk) command(c *Command) {
 	case is("EXEC"):
 		w.multi = false
 	case is("FLUSHALL"):
-		w.flushed("FLUSHALL")
+		w.flushed(c, "FLUSHALL")
 	case is("FLUSHDB"):
-		w.flushed("FLUSHDB of database " + w.db)
+		w.flushed(c, "FLUSHDB of database "+w.db)
 	}
 	if !w.multi {
 		w.end().Size, w.point.Unix = c.End, w.stamp
 	}
 }
 
-func (w *walk) flushed(what string) {
+func (w *walk) flushed(c *Command, what string) {
 	before := w.point
 	before.Parts = slices.Clone(before.Parts)
-	w.flushes = append(w.flushes, Flush{What: what, Unix: w.stamp, Before: before})
+	id := flushID(w.end().Name, c.Start, w.stamp)
+	w.flushes = append(w.flushes, Flush{ID: id, What: what, Unix: w.stamp, Before: before})
 }

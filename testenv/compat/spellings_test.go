@@ -63,7 +63,7 @@ func TestSpellingsOfFront(t *testing.T) {
 }
 
 func TestSpellingsOfCheckAOF(t *testing.T) {
-	const valid, usage, past, flush = "is valid", "Usage: ", "use --list FOLDER", "flush 1: FLUSHALL"
+	const valid, usage, past, flush = "is valid", "Usage: ", "use --list FOLDER", ": FLUSHALL at"
 	checkSpellings(t, "valkey-check-aof", []spelling{
 		{"log", 0, valid, ""},
 		{"-log", 0, valid, ""},

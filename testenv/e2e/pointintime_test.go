@@ -124,7 +124,7 @@ func TestBackToAPointInTime(t *testing.T) {
 				code int
 				args []string
 			}{
-				{"flush 1: FLUSHALL at", 0, []string{"--list"}},
+				{": FLUSHALL at", 0, []string{"--list"}},
 				{"before the oldest time", 1, []string{"--dump", dump, "--at", "1 day ago"}},
 				{"in the future", 1, []string{"--dump", dump, "--at", "2999-01-01"}},
 				{"there is no flush 2", 1, []string{"--dump", dump, "--before-flush", "2"}},

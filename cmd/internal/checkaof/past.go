@@ -47,7 +47,7 @@ type past struct {
 }
 
 var errPastUsage = errors.New("use --list FOLDER, or --dump FILE FOLDER with one of --at TIME, --before-flush " +
-	"last|NUMBER and --salvage; put a time with spaces in quotes")
+	"last|ID and --salvage; put a time with spaces in quotes")
 
 // flags returns the flags with their current values as defaults, because parse reads a command line in several passes.
 func (p *past) flags() []cli.Flag {
@@ -128,7 +128,7 @@ func (p *past) listSpans(archive *aof.Archive) (damage error) {
 		}
 		for _, f := range s.Flushes {
 			flushes++
-			p.say("  flush %d: %s", flushes, describe(f))
+			p.say("  flush %d: %s", f.ID, describe(f))
 		}
 		damage = errors.Join(damage, s.Damage)
 	}
@@ -247,19 +247,27 @@ func (p *past) beforeFlush(archive *aof.Archive) (aof.Point, error) {
 	return f.Before, err
 }
 
+// findFlush returns the flush that p.flush names: the last, the one with that ID, or the nth of those that are left.
 func (p *past) findFlush(archive *aof.Archive) (aof.Flush, error) {
 	if strings.EqualFold(p.flush, "last") {
 		return archive.LastFlush()
 	}
-	n, err := strconv.Atoi(p.flush)
+	n, err := strconv.ParseInt(p.flush, 10, 64)
 	if err != nil || n < 1 {
-		return aof.Flush{}, fmt.Errorf("--before-flush takes 'last' or a number from --list, not %q", p.flush)
+		return aof.Flush{}, fmt.Errorf("--before-flush takes 'last' or an ID from --list, not %q", p.flush)
 	}
 	var all []aof.Flush
 	for _, s := range archive.Spans() {
 		all = append(all, s.Flushes...)
 	}
-	if n > len(all) {
+	if i := slices.IndexFunc(all, func(f aof.Flush) bool { return f.ID == n }); i >= 0 {
+		return all[i], nil
+	}
+	if n >= aof.FlushIDMin {
+		return aof.Flush{}, fmt.Errorf("there is no flush %d: its file has been deleted since --list showed it, or is "+
+			"another server's", n)
+	}
+	if n > int64(len(all)) {
 		return aof.Flush{}, fmt.Errorf("there is no flush %d: --list shows %d", n, len(all))
 	}
 	return all[n-1], nil

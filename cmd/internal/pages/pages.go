@@ -150,7 +150,7 @@ func CheckAOF() manual.Page {
 		Name: "valkey-check-aof", Alias: "redis-check-aof", Summary: "check and repair an append-only file",
 		Usage: []string{
 			"[--fix | --truncate-to-timestamp SECONDS] FILE", "--list FOLDER",
-			"--dump DUMP (--at TIME | --before-flush last|NUMBER) FOLDER", "--dump DUMP --salvage FOLDER|FILE...",
+			"--dump DUMP (--at TIME | --before-flush last|ID|N) FOLDER", "--dump DUMP --salvage FOLDER|FILE...",
 		},
 		About: "FILE is the manifest in appendonlydir, one of the files next to it, or a single file of an old version. " +
 			"FOLDER is appendonlydir or its manifest. --list and --dump change nothing there, and a server may be using it.",
@@ -162,8 +162,8 @@ func CheckAOF() manual.Page {
 			{Names: []string{"--dump"}, Value: "<file>", Text: "Write an earlier state of the data as an RDB file."},
 			{Names: []string{"--at"}, Value: "<time>", Text: "The state at the end of this second, such as " +
 				"'2026-12-27 14:30:00', '14:30 UTC' or '10 minutes ago'. It needs aof-timestamp-enabled yes."},
-			{Names: []string{"--before-flush"}, Value: "<last|number>", Text: "The state just before the last flush, or " +
-				"before one that --list has numbered."},
+			{Names: []string{"--before-flush"}, Value: "<last|id|n>", Text: "The state just before the last flush, or " +
+				"the one with this ID in --list, or the nth oldest that the files still have."},
 			{Names: []string{"--keys"}, Value: "<glob>", Text: "With --at or --before-flush: only the keys that match, which " +
 				"usually takes less time and memory."},
 			{Names: []string{"--salvage"}, Text: "All that can be read, also behind damage. It also takes an item of the " +
