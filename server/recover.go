@@ -8,23 +8,28 @@ import (
 	"valkey/internal/vfs"
 	"valkey/server/aof"
 	"valkey/server/cluster/routing"
+	"valkey/server/commands/families"
+	"valkey/server/engine"
 	"valkey/server/persist"
 )
 
 // recoverDatabases is how many databases an AOF under recovery may use. An unused database costs only a pointer.
 const recoverDatabases = "65536"
 
-// Recover replays an append-only file up to point, and writes the chosen keys to the RDB file dump.
-func Recover(point aof.Point, keys persist.KeyPattern, dump, version string) (persist.Recovered, error) {
+// Recover replays an append-only file up to point, and writes the chosen keys to the RDB file dump. renames are
+// the rename-command lines of the server that wrote it.
+func Recover(
+	point aof.Point, keys persist.KeyPattern, dump, version string, renames ...configs.Rename,
+) (persist.Recovered, error) {
 	try := func(sifts bool, loglevel string) (persist.Recovered, error) {
-		s, err := newRecovering(filepath.Dir(dump), version, loglevel)
+		s, err := newRecovering(filepath.Dir(dump), version, loglevel, renames...)
 		if err != nil {
 			return persist.Recovered{}, err
 		}
 		defer s.stop()
 		return s.storage.Recover(persist.Recovery{Point: point, Keys: keys, Sifts: sifts, Dump: dump})
 	}
-	if keys != nil {
+	if keys != nil && len(renames) == 0 { // Sifting knows some commands by their usual names.
 		if got, err := try(true, "nothing"); err == nil {
 			return got, nil
 		}
@@ -44,8 +49,10 @@ func Replay(point aof.Point) error {
 
 // Salvage replays whatever is readable of the given AOFs, and writes the resulting data to the RDB file dump.
 // partial marks that as no whole data set.
-func Salvage(logs [][]aof.Extent, dump, version string, partial bool) (persist.Salvaged, error) {
-	s, err := newRecovering(filepath.Dir(dump), version, "warning")
+func Salvage(
+	logs [][]aof.Extent, dump, version string, partial bool, renames ...configs.Rename,
+) (persist.Salvaged, error) {
+	s, err := newRecovering(filepath.Dir(dump), version, "warning", renames...)
 	if err != nil {
 		return persist.Salvaged{}, err
 	}
@@ -63,18 +70,36 @@ func Unrepeatable(tail []byte) (command string, err error) {
 	return s.storage.Unrepeatable(tail), nil
 }
 
-// newRecovering makes a server with all modules, which listens nowhere and writes no file but the dump. Its log goes
-// to standard output.
-func newRecovering(dir, version, loglevel string) (*Server, error) {
+// RecoveryCommands returns a new table of the commands that Recover can replay.
+func RecoveryCommands() (*engine.Table, error) {
+	c, err := recoveryConfig("/", "nothing")
+	if err != nil {
+		return nil, err
+	}
+	modules, err := families.Loaded(c)
+	if err != nil {
+		return nil, err
+	}
+	return newTable(modules, nil)
+}
+
+func recoveryConfig(dir, loglevel string) (*configs.Config, error) {
 	args := []string{"--save", "", "--loglevel", loglevel, "--databases", recoverDatabases}
 	for _, m := range configs.Modules() {
 		// Under Redis's file name, the module can replay the AOFs of both Redis and Valkey.
 		args = append(args, "--loadmodule", m.RedisFiles[0])
 	}
-	c, err := configs.Load(configs.Source{FS: vfs.OS{}, Dir: dir, Args: args})
+	return configs.Load(configs.Source{FS: vfs.OS{}, Dir: dir, Args: args})
+}
+
+// newRecovering makes a server with all modules, which listens nowhere and writes no file but the dump. Its log goes
+// to standard output.
+func newRecovering(dir, version, loglevel string, renames ...configs.Rename) (*Server, error) {
+	c, err := recoveryConfig(dir, loglevel)
 	if err != nil {
 		return nil, err
 	}
+	c.RenameCommand = renames
 	c.BusyReplyThreshold = math.MaxInt32 // A script must never yield, as no event loop runs to resume it.
 	s, err := New(Options{Config: c, Version: version, keepsSlots: true})
 	// A slot map in the dump tells restore that the dump is one shard's, and must not empty the other shards.

@@ -26,6 +26,8 @@ type generation struct {
 	parts []Extent
 	// until is the Unix time of the rewrite that replaced this generation, or 0 for the current AOF.
 	until int64
+	// declared is set by [Archive.SetNames].
+	declared DeclaredName
 }
 
 // Extent is the first Size bytes of an open file of the AOF.

@@ -13,10 +13,22 @@ import (
 	"valkey/store/rdb/rdbcheck"
 )
 
+// DeclaredName returns the usual name of a command, given the one in the AOF. They differ under rename-command.
+type DeclaredName func(logged []byte) []byte
+
+// SetNames makes the archive pass the name of each command that it reads through declared.
+func (a *Archive) SetNames(declared DeclaredName) {
+	for _, g := range a.generations {
+		g.declared = declared
+	}
+}
+
 // walk is a pass over the commands of a generation (an AOF base file and its increments), without running them.
 type walk struct {
 	// until makes the walk stop at the first timestamp after this Unix time.
 	until int64
+	// declared is nil if the commands have their usual names.
+	declared DeclaredName
 
 	// point is the state after the last command that is not in an open transaction.
 	point    Point
@@ -34,7 +46,7 @@ type walk struct {
 }
 
 func (g *generation) walk(until int64) *walk {
-	w := &walk{until: until, point: Point{Log: g.parts}}
+	w := &walk{until: until, declared: g.declared, point: Point{Log: g.parts}}
 	for i, p := range g.parts {
 		err := w.part(p)
 		// A running server may also be in the middle of a write.
@@ -142,7 +154,11 @@ func (w *walk) batch(b *Batch) bool {
 
 func (w *walk) command(c *Command) {
 	w.commands++
-	is := func(name string) bool { return bytes.EqualFold(c.Argv[0], []byte(name)) }
+	called := c.Argv[0]
+	if w.declared != nil {
+		called = w.declared(called)
+	}
+	is := func(name string) bool { return bytes.EqualFold(called, []byte(name)) }
 	switch {
 	case is("SELECT") && len(c.Argv) == 2:
 		w.db = string(c.Argv[1])

@@ -40,6 +40,7 @@ type past struct {
 	keys []byte
 	// sources are the operands of --salvage, which takes several of them instead of log.
 	sources []string
+	renames renames
 
 	// version is the Valkey version that the dump names as its writer.
 	version string
@@ -57,6 +58,7 @@ func (p *past) flags() []cli.Flag {
 		&cli.StringFlag{Name: "dump", Value: p.dump, Destination: &p.dump},
 		&cli.StringFlag{Name: "at", Value: p.at, Destination: &p.at},
 		&cli.StringFlag{Name: "before-flush", Value: p.flush, Destination: &p.flush},
+		&cli.GenericFlag{Name: "rename-command", Value: &p.renames},
 		&cli.StringFlag{Name: "keys", Action: func(_ *cli.Context, pattern string) error {
 			if pattern == "" || p.keys != nil {
 				return errors.New("--keys takes one pattern")
@@ -104,6 +106,10 @@ func (p *past) run(words []string) error {
 	if err := p.parse(words); err != nil {
 		return err
 	}
+	names, err := newCommandNames(p.renames)
+	if err != nil {
+		return err
+	}
 	if p.salvage {
 		return p.salvageDump()
 	}
@@ -112,10 +118,19 @@ func (p *past) run(words []string) error {
 		return err
 	}
 	defer archive.Close()
+	archive.SetNames(names.declared)
+	defer p.warnOfUnknown(names)
 	if p.list {
 		return p.listSpans(archive)
 	}
 	return p.writeDump(archive)
+}
+
+func (p *past) warnOfUnknown(names *commandNames) {
+	if len(names.unknown) > 0 {
+		p.say("Warning: the files have the unknown commands %.80q, which may include a flush. If the server has "+
+			"rename-command lines, add --rename-command OLD=NEW for each.", names.unknown)
+	}
 }
 
 func (p *past) listSpans(archive *aof.Archive) (damage error) {
@@ -159,7 +174,7 @@ func (p *past) writeDump(archive *aof.Archive) error {
 		return err
 	}
 	syscall.Umask(0o077) // The dump holds all data, and is outside the server's protected folder.
-	got, err := server.Recover(point, p.keys, dump, p.version)
+	got, err := server.Recover(point, p.keys, dump, p.version, p.renames...)
 	if err != nil {
 		return err
 	}

@@ -63,3 +63,34 @@ func TestListedFlushKeepsItsID(t *testing.T) {
 		}
 	}
 }
+
+func TestRenamedCommands(t *testing.T) {
+	const renamed = " --rename-command FLUSHALL=WIPE --rename-command set=put"
+	folder, dump := t.TempDir(), filepath.Join(t.TempDir(), "dump.rdb")
+	writeIncrement(t, folder, 1, "FLUSHDB,put a 1,JSON.SET b $ 2,BF.ADD c 3,wipe ASYNC,PUT d 4")
+	for _, tt := range []struct {
+		words string
+		code  int
+		want  string
+	}{
+		{"--list", 0, `unknown commands ["put" "wipe"]`},
+		{"--before-flush last", 0, `unknown commands ["put" "wipe"]`},
+		{"--at now", 1, "add --rename-command"},
+		{"--list" + renamed, 0, ": FLUSHALL at"},
+		{"--before-flush last" + renamed, 0, "with 3 keys"},
+		{"--before-flush last --keys a" + renamed, 0, "with 1 keys"},
+		{"--at now" + renamed, 0, "with 1 keys"},
+		{"--salvage" + renamed, 0, "with 1 keys"},
+		{"--list --rename-command wipe", 1, "OLD=NEW"},
+		{"--list --rename-command wipe=FLUSHALL", 1, "wipe=FLUSHALL: "},
+	} {
+		words := append(strings.Fields(tt.words), folder)
+		if words[0] != "--list" {
+			words = append(words, "--dump", dump)
+		}
+		out := prints(t, tt.code, tt.want, words...)
+		if strings.HasSuffix(tt.words, renamed) && strings.Contains(out, "Warning") {
+			t.Errorf("%s: %s", tt.words, out)
+		}
+	}
+}

@@ -44,7 +44,7 @@ func (p *past) salvageDump() (err error) {
 		logs = append(logs, archive.Parts())
 	}
 	syscall.Umask(0o077) // The dump holds all data, and is outside the server's protected folder.
-	got, err := server.Salvage(logs, dump, p.version, partial)
+	got, err := server.Salvage(logs, dump, p.version, partial, p.renames...)
 	if err != nil {
 		return err
 	}

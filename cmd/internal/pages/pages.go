@@ -166,6 +166,8 @@ func CheckAOF() manual.Page {
 				"the one with this ID in --list, or the nth oldest that the files still have."},
 			{Names: []string{"--keys"}, Value: "<glob>", Text: "With --at or --before-flush: only the keys that match, which " +
 				"usually takes less time and memory."},
+			{Names: []string{"--rename-command"}, Value: "<old=new>", Text: "With --list or --dump: the server has renamed " +
+				"this command, as in FLUSHALL=wipe. Repeat it for each."},
 			{Names: []string{"--salvage"}, Text: "All that can be read, also behind damage. It also takes an item of the " +
 				"folder set-aside, and a dump followed by files whose commands are to be repeated on it. An item with only the " +
 				"last writes gives their keys the values that they had."},
