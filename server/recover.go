@@ -27,7 +27,7 @@ func Recover(
 			return persist.Recovered{}, err
 		}
 		defer s.stop()
-		return s.storage.Recover(persist.Recovery{Point: point, Keys: keys, Sifts: sifts, Dump: dump})
+		return s.storage.Recoverer().Recover(persist.Recovery{Point: point, Keys: keys, Sifts: sifts, Dump: dump})
 	}
 	if keys != nil && len(renames) == 0 { // Sifting knows some commands by their usual names.
 		if got, err := try(true, "nothing"); err == nil {
@@ -44,7 +44,7 @@ func Replay(point aof.Point) error {
 		return err
 	}
 	defer s.stop()
-	return s.storage.Replay(point)
+	return s.storage.Recoverer().Replay(point)
 }
 
 // Salvage replays whatever is readable of the given AOFs, and writes the resulting data to the RDB file dump.
@@ -57,7 +57,7 @@ func Salvage(
 		return persist.Salvaged{}, err
 	}
 	defer s.stop()
-	return s.storage.Salvage(logs, dump, partial)
+	return s.storage.Recoverer().Salvage(logs, dump, partial)
 }
 
 // Unrepeatable is [persist.Storage.Unrepeatable], with the commands of all modules.

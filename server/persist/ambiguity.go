@@ -39,22 +39,22 @@ func (o outcome) matches(other outcome) bool {
 // dropped and loaded again with those. The second result stays, unless the two differ. Only results can tell, since a
 // later write may erase a difference, enlarge it, or carry it to another key.
 func (r *replay) unambiguously(load func(*replay) error) error {
-	s, a := r.s, r.authorship
-	stats := s.engine.Stats
+	a := r.authorship
+	stats := r.engine.Stats
 	var failedBefore uint64
 	r.locked(func() { failedBefore = stats.UnexpectedErrors })
 	if err := load(r); err != nil || !a.inDoubt() {
 		return err
 	}
-	s.log.Info().Msg("The AOF began in Redis, and some of its writes have two meanings. Loading it again to compare them")
+	r.log.Info().Msg("The AOF began in Redis, and some of its writes have two meanings. Loading it again to compare them")
 	now := clock.WallNow()
 	first := r.outcomes(now)
 	r.locked(func() {
-		s.engine.Keyspace.FlushAll(false) // The base snapshot replaces functions, indexes and dictionaries.
+		r.engine.Keyspace.FlushAll(false) // The base snapshot replaces functions, indexes and dictionaries.
 		stats.UnexpectedErrors = failedBefore
 		a.again = true
 	})
-	if err := load(&replay{s: s, locked: r.locked, quit: r.quit, authorship: a}); err != nil {
+	if err := load(&replay{replayer: r.replayer, locked: r.locked, quit: r.quit, authorship: a}); err != nil {
 		return err
 	}
 	if differing := differences(first, r.outcomes(now)); len(differing) > 0 {
@@ -68,8 +68,8 @@ func (r *replay) outcomes(now clock.Wall) map[subject]outcome {
 	all := map[subject]outcome{}
 	var dbs []*store.DB
 	r.locked(func() {
-		dbs = slices.Collect(r.s.store.Each)
-		if d := engine.Feature[engine.Dictionaries](&r.s.engine.Parts); d != nil {
+		dbs = slices.Collect(r.store.Each)
+		if d := engine.Feature[engine.Dictionaries](&r.engine.Parts); d != nil {
 			d.EachDictionary(func(db int, name string, words []string) {
 				all[subject{"dictionary", db, name}] = outcome{words: words}
 			})

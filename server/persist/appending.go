@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path"
 	"sync"
 	"time"
 
 	"valkey/configs"
-	"valkey/frontend/shell"
 	"valkey/internal/clock"
 	"valkey/internal/wake"
 	"valkey/server/aof"
@@ -18,15 +18,19 @@ import (
 	"valkey/server/snapshot"
 )
 
-// appending is the server's state for the append-only file (AOF). The engine lock guards all but log, wake and files.
-type appending struct {
-	log *aof.Log
+// appender maintains the append-only file (AOF): it feeds, commits and rewrites it. The engine lock guards all but aof,
+// work and files.
+type appender struct {
+	*scheduler
+	past past
+
+	aof *aof.Log
 	// folder is the directory of the AOF's parts. It is empty until the manifest there has been read.
 	folder string
 	// base identifies the AOF's first part; see auxLogged.
 	base fingerprint
-	// wake tells the KeepLog goroutine that it has work. Its capacity is 1.
-	wake chan struct{}
+	// work tells the KeepLog goroutine that it has work. Its capacity is 1.
+	work chan struct{}
 	// files is held by any goroutine that closes or replaces the AOF's files.
 	files sync.Mutex
 
@@ -60,38 +64,34 @@ type appending struct {
 var errLogOff = fmt.Errorf("the append-only file was turned off: %w", ErrUnwanted)
 
 // openLog creates the aof.Log, which stays closed until the data is loaded.
-func (s *Storage) openLog() {
-	a := &s.appending
-	a.wake = make(chan struct{}, 1)
+func (a *appender) openLog() {
+	a.work = make(chan struct{}, 1)
 	a.lastTook = -1
-	a.log = aof.New(aof.Options{
-		FS: s.fs, Folder: s.logFolder(), Name: s.config.Appendfilename, Log: s.tell,
+	a.aof = aof.New(aof.Options{
+		FS: a.fs, Folder: a.logFolder(), Name: a.config.Appendfilename, Log: a.tell,
 		Fatal: func(error) {
 			os.Exit(1) // Exit at once: any further reply would acknowledge a write that is not on disk.
 		},
-		Synced: s.wake, // A client may be waiting for the fsync, as in WAITAOF.
+		Synced: a.wake, // A client may be waiting for the fsync, as in WAITAOF.
 	})
-	s.setAppendfsync()
-	a.log.SetTimestamps(s.config.AofTimestampEnabled)
+	a.setAppendfsync()
+	a.aof.SetTimestamps(a.config.AofTimestampEnabled)
 }
 
-// logFolder returns the configured AOF directory. After CONFIG SET dir, the AOF moves there only at its next rewrite.
-func (s *Storage) logFolder() string { return shell.PathInDir(s.config, s.config.Appenddirname) }
-
-func (s *Storage) setAppendfsync() {
+func (a *appender) setAppendfsync() {
 	policies := map[configs.Appendfsync]aof.Policy{
 		configs.FsyncAlways: aof.Always, configs.FsyncEverysec: aof.Everysec, configs.FsyncNo: aof.Never,
 	}
-	s.appending.log.SetPolicy(policies[s.config.Appendfsync])
+	a.aof.SetPolicy(policies[a.config.Appendfsync])
 }
 
 // setAutoGC applies CONFIG SET aof-disable-auto-gc: it deletes the replaced AOF parts that were kept while that was on.
-func (s *Storage) setAutoGC() error {
-	if s.config.AofDisableAutoGc || s.schedule.Log.Rewriting {
+func (a *appender) setAutoGC() error {
+	if a.config.AofDisableAutoGc || a.schedule.Log.Rewriting {
 		return nil
 	}
-	if err := s.appending.log.RemoveHistory(); err != nil {
-		s.log.Warn().Err(err).Msg("Cannot remove replaced AOF files")
+	if err := a.aof.RemoveHistory(); err != nil {
+		a.log.Warn().Err(err).Msg("Cannot remove replaced AOF files")
 	}
 	return nil
 }
@@ -102,143 +102,138 @@ var errNoLog = errors.New("Unable to turn on AOF. Check server logs.") //nolint:
 var errShardLog = errors.New("a shard of a strict cluster needs the append-only file, which keeps its slots")
 
 // setAppendonly applies CONFIG SET appendonly.
-func (s *Storage) setAppendonly(on bool) error {
+func (a *appender) setAppendonly(on bool) error {
 	switch {
-	case on && !s.schedule.Log.On:
-		if err := aof.Probe(s.fs, s.logFolder(), s.config.Appendfilename); err != nil {
-			s.log.Warn().Err(err).Msg("The append-only file cannot be turned on")
+	case on && !a.schedule.Log.On:
+		if err := aof.Probe(a.fs, a.logFolder(), a.config.Appendfilename); err != nil {
+			a.log.Warn().Err(err).Msg("The append-only file cannot be turned on")
 			return errNoLog
 		}
-		s.startLog(true)
-		s.resumePast()
-	case !on && s.HasSlotMap() && s.schedule.Log.On:
+		a.startLog(true)
+		a.resumePast()
+	case !on && a.HasSlotMap() && a.schedule.Log.On:
 		return errShardLog
 	case !on:
 		// The AOF will miss all later writes. So record a last position without strict mode's data id, which would certify
 		// that the AOF has lost nothing.
-		s.markLog()
-		if s.past.ended.IsZero() {
-			s.past.ended = time.Now()
-		}
-		s.stopLog()
+		a.markLog()
+		a.past.end()
+		a.stopLog()
 	}
 	return nil
 }
 
 // startLog turns the AOF on. Writes are appended from the moment at which its first rewrite begins its snapshot.
-func (s *Storage) startLog(byHand bool) {
-	s.appending.endedBadly = false
-	s.step(core.LogOn{ByHand: byHand, InExec: s.engine.InExec()})
+func (a *appender) startLog(byHand bool) {
+	a.endedBadly = false
+	a.step(core.LogOn{ByHand: byHand, InExec: a.engine.InExec()})
 }
 
 // stopLog turns the AOF off. KeepLog closes the file afterwards.
-func (s *Storage) stopLog() {
-	a := &s.appending
-	if !s.schedule.Log.On {
+func (a *appender) stopLog() {
+	if !a.schedule.Log.On {
 		return
 	}
 	a.endedBadly = a.seen.Err != nil
-	s.leaveFiles()
-	s.step(core.LogOff{})
-	s.wakeKeepLog()
+	a.leaveFiles()
+	a.step(core.LogOff{})
+	a.wakeKeepLog()
 }
 
 // leaveFiles stops appending writes to the AOF. A call of closeStopped must follow, to close the file.
-func (s *Storage) leaveFiles() {
-	a := &s.appending
+func (a *appender) leaveFiles() {
 	a.stops = true
 	a.seen.Err = nil // The error belongs to the abandoned file. A reopened AOF reports its errors afresh.
-	s.feedLog(false)
+	a.feedLog(false)
 }
 
 // feedLog starts or stops appending effects to the AOF.
-func (s *Storage) feedLog(on bool) {
-	s.appending.fed = on
-	s.routeEffects()
+func (a *appender) feedLog(on bool) {
+	a.fed = on
+	a.routeEffects()
 }
 
 // routeEffects is the only place that connects the engine's effects to the AOF and the replication stream. During DEBUG
 // LOADAOF it connects neither, since the replayed writes have been recorded already.
-func (s *Storage) routeEffects() {
-	a, e := &s.appending, s.engine
+func (a *appender) routeEffects() {
+	e := a.engine
 	e.Effects.SetAOF(nil)
 	e.Effects.SetStream(nil)
 	if a.reloads {
 		return
 	}
-	e.Effects.SetStream(s.history)
+	e.Effects.SetStream(a.history)
 	if a.fed {
-		e.Effects.SetAOF(a.log)
+		e.Effects.SetAOF(a.aof)
 	}
 }
 
 // RestartLog turns the AOF on again after a full sync or a restore has stopped it, if appendonly is set.
-func (s *Storage) RestartLog() {
-	if s.config.Appendonly && !s.schedule.Log.On {
-		s.startLog(false)
+func (a *appender) RestartLog() {
+	if a.config.Appendonly && !a.schedule.Log.On {
+		a.startLog(false)
 	}
 }
 
-func (s *Storage) wakeKeepLog() {
-	wake.Up(s.appending.wake)
+func (a *appender) wakeKeepLog() {
+	wake.Up(a.work)
 }
 
 // KeepLog is the goroutine that does the AOF's blocking work: closing it, rewriting it, and removing replaced files. It
 // returns once ctx has ended and the work in progress is done.
-func (s *Storage) KeepLog(ctx context.Context) {
-	a := &s.appending
+func (a *appender) KeepLog(ctx context.Context) {
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-s.tendSetAside():
+		case <-a.tendSetAside():
 			continue
-		case <-a.wake:
+		case <-a.work:
 		}
 		a.files.Lock()
-		s.closeStopped()
+		a.closeStopped()
 		rewrites := false
-		// If the AOF was stopped again meanwhile, closing it comes first. That stop has already signalled a.wake.
-		s.Hold(func() { rewrites = s.schedule.Log.Rewriting && !a.stops })
+		// If the AOF was stopped again meanwhile, closing it comes first. That stop has already signalled a.work.
+		a.Hold(func() { rewrites = a.schedule.Log.Rewriting && !a.stops })
 		if rewrites {
-			s.rewrite(ctx)
+			a.rewrite(ctx)
 		}
 		a.files.Unlock()
 	}
 }
 
-// closeStopped closes the AOF's file if leaveFiles has asked for that. The caller holds appending.files.
-func (s *Storage) closeStopped() {
-	a, stops := &s.appending, false
-	s.Hold(func() { stops, a.stops = a.stops, false })
+// closeStopped closes the AOF's file if leaveFiles has asked for that. The caller holds appender.files.
+func (a *appender) closeStopped() {
+	stops := false
+	a.Hold(func() { stops, a.stops = a.stops, false })
 	if !stops {
 		return
 	}
-	if err := a.log.Stop(); err != nil {
-		s.log.Warn().Err(err).Msg("Cannot close the AOF")
+	if err := a.aof.Stop(); err != nil {
+		a.log.Warn().Err(err).Msg("Cannot close the AOF")
 	}
 }
 
 // FinishLog is called by a shutdown, and returns an error if stopping now would lose data: an AOF whose first base is
 // not yet written cannot be loaded. With force it only warns.
-func (s *Storage) FinishLog(force bool) error {
-	l := &s.schedule.Log
+func (a *appender) FinishLog(force bool) error {
+	l := &a.schedule.Log
 	switch {
 	case l.Rewriting && l.Waiting && !force:
 		// Matched by Valkey's tests: the whole text.
-		s.log.Warn().Msg("Writing initial AOF, can't exit.")
+		a.log.Warn().Msg("Writing initial AOF, can't exit.")
 		return errFirstBase
-	case l.Baseless && !s.isReplica() && !force:
-		s.log.Warn().Msg("No file has the data, since the first AOF could not be written. Make room on the disk, " +
+	case l.Baseless && !a.isReplica() && !force:
+		a.log.Warn().Msg("No file has the data, since the first AOF could not be written. Make room on the disk, " +
 			"or use SHUTDOWN FORCE to stop with the older files")
 		return errFirstBase
 	case l.Rewriting && l.Waiting:
-		s.log.Warn().Msg("The first AOF is incomplete, but the shutdown is forced")
+		a.log.Warn().Msg("The first AOF is incomplete, but the shutdown is forced")
 	case l.Rewriting:
-		s.log.Warn().Msg("There is an AOF rewrite. Cancelling it!")
+		a.log.Warn().Msg("There is an AOF rewrite. Cancelling it!")
 	}
 	if l.On {
-		s.log.Info().Msg("Syncing the AOF to disk") // CloseLog does the fsync.
+		a.log.Info().Msg("Syncing the AOF to disk") // CloseLog does the fsync.
 	}
 	return nil
 }
@@ -246,65 +241,65 @@ func (s *Storage) FinishLog(force bool) error {
 var errFirstBase = errors.New("the first base of the append-only file is being written")
 
 // CloseLog writes, fsyncs and closes the AOF when the server stops, so that nothing appended is lost.
-func (s *Storage) CloseLog() {
-	if err := s.appending.log.Close(); err != nil {
-		s.log.Warn().Err(err).Msg("Cannot close the AOF")
+func (a *appender) CloseLog() {
+	if err := a.aof.Close(); err != nil {
+		a.log.Warn().Err(err).Msg("Cannot close the AOF")
 	}
 }
 
 // Unwritten returns how many bytes of the AOF are only in memory.
-func (s *Storage) Unwritten() int { return s.appending.log.Status().Buffered }
+func (a *appender) Unwritten() int { return a.aof.Status().Buffered }
 
 // SyncDelays returns how long replies wait for the AOF's fsync; see [aof.Log.SyncDelays].
-func (s *Storage) SyncDelays() (lower, upper time.Duration, measured bool) {
-	if !s.schedule.Log.On {
+func (a *appender) SyncDelays() (lower, upper time.Duration, measured bool) {
+	if !a.schedule.Log.On {
 		return 0, 0, false
 	}
-	return s.appending.log.SyncDelays()
+	return a.aof.SyncDelays()
 }
 
 // TendLog is the AOF's housekeeping: it passes the replication position to the AOF, refuses writes while the AOF has an
 // error, and starts rewrites that are due. It returns when it must run next, or 0 if it needs no timer.
-func (s *Storage) TendLog(nowMs clock.Instant) (nextMs clock.Instant) {
-	a, l := &s.appending, &s.schedule.Log
+func (a *appender) TendLog(nowMs clock.Instant) (nextMs clock.Instant) {
+	l := &a.schedule.Log
 	if !l.On && !l.Scheduled {
 		return 0
 	}
-	s.markLog()
-	st := a.log.Status()
+	a.markLog()
+	st := a.aof.Status()
 	if !sameError(st.Err, a.seen.Err) {
 		a.seen.Err = st.Err
-		s.step(core.Changed{})
+		a.step(core.Changed{})
 	}
-	a.log.SetQuiet(s.config.NoAppendfsyncOnRewrite && s.Running())
-	if t := s.config.LatencyMonitorThreshold; t > 0 {
-		s.aofLatency(a.log.TakeSlowness())
+	a.aof.SetQuiet(a.config.NoAppendfsyncOnRewrite && a.Running())
+	if t := a.config.LatencyMonitorThreshold; t > 0 {
+		a.aofLatency(a.aof.TakeSlowness())
 	}
 	if nowMs < a.nextCheckMs {
 		return a.nextCheckMs
 	}
 	a.nextCheckMs = nowMs + core.TickMs
-	if s.engine.Effects.AOF() != nil {
-		a.log.Note()
+	if a.engine.Effects.AOF() != nil {
+		a.aof.Note()
 	}
-	a.log.Trim()
+	a.aof.Trim()
 	a.seen = st
-	s.step(core.LogTick{})
+	a.step(core.LogTick{})
 	return a.nextCheckMs
 }
 
 // markLog tells the AOF which replication position its appended commands reach. It must precede every commit of the
 // AOF, because the last position given determines which offset the commit makes durable. The engine lock is held.
-func (s *Storage) markLog() {
-	if s.engine.Effects.AOF() != nil && !s.history.Behind() {
-		s.appending.log.Mark(s.position())
+func (a *appender) markLog() {
+	if a.engine.Effects.AOF() != nil && !a.history.Behind() {
+		a.aof.Mark(a.position())
 	}
 }
 
 // position returns the data's replication position, to be recorded in the AOF. Without a backlog no replica can share
 // the history, so the position has no replication id and is not recorded.
-func (s *Storage) position() aof.Position {
-	h := s.history
+func (a *appender) position() aof.Position {
+	h := a.history
 	if !h.Active() {
 		return aof.Position{Offset: h.Offset()}
 	}
@@ -312,25 +307,19 @@ func (s *Storage) position() aof.Position {
 		ID: h.DataID(), Offset: h.Offset(), DB: max(h.DB(), 0), Source: aof.Source(h.Source()), Set: h.RecordText(),
 		Ancestry: h.AncestryText(),
 	}
-	if s.KeepsAll() {
+	if a.KeepsAll() {
 		p.Data = h.Holder().Data
 	}
 	return p
-}
-
-// KeepsAll reports whether strict mode can rely on the AOF to hold every write that the server acknowledges.
-func (s *Storage) KeepsAll() bool {
-	c := s.config
-	return s.strict() && c.Appendonly && c.Appendfsync == configs.FsyncAlways && !c.NoAppendfsyncOnRewrite
 }
 
 func sameError(a, b error) bool {
 	return a == nil && b == nil || a != nil && b != nil && a.Error() == b.Error()
 }
 
-func (s *Storage) aofLatency(slow aof.Slowness) {
+func (a *appender) aofLatency(slow aof.Slowness) {
 	alone := "aof-write-alone"
-	if s.Running() {
+	if a.Running() {
 		alone = "aof-write-active-child"
 	}
 	for _, l := range []struct {
@@ -341,45 +330,45 @@ func (s *Storage) aofLatency(slow aof.Slowness) {
 		{"aof-fsync-always", slow.SyncAlways},
 	} {
 		if l.took > 0 {
-			s.engine.Metrics.LatencyEvent(l.event, l.took)
+			a.engine.Metrics.LatencyEvent(l.event, l.took)
 		}
 	}
 }
 
 // aofState returns the AOF's fields of INFO persistence.
-func (s *Storage) aofState() engine.AOFState {
-	a, l := &s.appending, &s.schedule.Log
-	st := a.log.Status()
+func (a *appender) aofState() engine.AOFState {
+	l := &a.schedule.Log
+	st := a.aof.Status()
 	out := engine.AOFState{
 		Enabled: l.On, RewriteRunning: l.Rewriting, RewriteScheduled: l.Scheduled, LastRewriteTime: a.lastTook,
 		RewriteTime: -1, LastRewriteOK: !l.Failed, Rewrites: a.rewrites, RewriteFailures: l.Failures,
 		LastWriteOK: st.Err == nil && !a.endedBadly, LastOldBytes: a.lastOld, Size: st.Size, BaseSize: st.BaseSize,
 		BufferBytes: int64(st.Buffered), PendingFsyncs: int64(st.Syncing), DelayedFsyncs: int64(st.Delayed),
 		BufferMemory: int64(st.Memory), WriteNs: st.WriteTime.Nanoseconds(),
-		OldestTime: s.oldestTime(), ReplacedBytes: s.keeper.Usage().ReplacedBytes,
+		OldestTime: a.past.oldestTime(a.datesWrites()), ReplacedBytes: a.keeper.Usage().ReplacedBytes,
 	}
 	if l.Rewriting {
-		out.RewriteTime = max(s.engine.Now().SecondsSince(a.startedAt), 0)
+		out.RewriteTime = max(a.engine.Now().SecondsSince(a.startedAt), 0)
 	}
 	return out
 }
 
 // SlowLog delays every write to the AOF by d, for DEBUG AOF-FLUSH-SLEEP.
-func (s *Storage) SlowLog(d time.Duration) { s.appending.log.SetPause(d) }
+func (a *appender) SlowLog(d time.Duration) { a.aof.SetPause(d) }
 
 // HurryLog asks for an early fsync of the AOF, for WAITAOF.
-func (s *Storage) HurryLog() { s.appending.log.Hurry() }
+func (a *appender) HurryLog() { a.aof.Hurry() }
 
 // InsistOnSync schedules an fsync of everything appended so far, whatever appendfsync says. Once that is done, Durable
 // covers the current offset.
-func (s *Storage) InsistOnSync() {
-	s.markLog()
-	s.appending.log.Insist()
+func (a *appender) InsistOnSync() {
+	a.markLog()
+	a.aof.Insist()
 }
 
 // RewriteLog implements BGREWRITEAOF. Inside a transaction it only schedules the rewrite.
-func (s *Storage) RewriteLog(inExec bool) (string, error) {
-	switch s.step(core.RewriteAsked{InExec: inExec}) {
+func (a *appender) RewriteLog(inExec bool) (string, error) {
+	switch a.step(core.RewriteAsked{InExec: inExec}) {
 	case core.Started:
 		// Matched by clients: this text and the next are BGREWRITEAOF's replies.
 		return "Background append only file rewriting started", nil
@@ -390,19 +379,31 @@ func (s *Storage) RewriteLog(inExec bool) (string, error) {
 	}
 }
 
-// LoadLog implements DEBUG LOADAOF. It holds the engine lock throughout.
-func (s *Storage) LoadLog() error {
-	if s.schedule.Log.Rewriting {
-		return engine.ErrRewriteRuns
+// tendSetAside holds the kept files within their limits, and measures them for INFO. The returned channel fires when it
+// should run again, and is nil if nothing is kept.
+func (a *appender) tendSetAside() <-chan time.Time {
+	a.files.Lock()
+	defer a.files.Unlock()
+	a.Hold(a.preserver.instructKeeper)
+	a.preserver.dropOvertakenDump(a.Durable)
+	logs, err := a.keeper.Trim(time.Now())
+	manifest := ""
+	a.Hold(func() {
+		if a.datesWrites() {
+			manifest = path.Join(a.folder, a.config.Appendfilename+".manifest")
+		}
+	})
+	if manifest != "" {
+		a.past.measure(manifest)
 	}
-	err := s.appending.log.Flush()
-	if err == nil {
-		err = s.reloadLog()
+	switch {
+	case err != nil:
+		a.log.Warn().Err(err).Msg("Cannot remove replaced AOF files")
+		return time.After(retrimEvery)
+	case len(logs) > 0:
+		return time.After(min(time.Until(a.keeper.Policy().Due(logs[0])), relistEvery))
+	case len(a.keeper.Usage().Items) > 0:
+		return time.After(relistEvery)
 	}
-	if err != nil {
-		s.log.Warn().Err(err).Msg("DEBUG LOADAOF")
-		return engine.ErrLoadLog
-	}
-	s.log.Info().Msg("DEBUG LOADAOF has reloaded the data")
 	return nil
 }

@@ -198,29 +198,30 @@ func (a *authorship) endsEarly() bool {
 
 // concludeLoad follows the startup load of the AOF. It records any guess about the commands' authors in the AOF, and
 // logs warnings about it. The engine lock is held.
-func (s *Storage) concludeLoad(a *authorship) {
+func (r *replay) concludeLoad() {
+	a := r.authorship
 	if reading := a.reading(); reading != "" {
-		s.appending.log.NoteMeaning(reading)
+		r.aof.NoteMeaning(reading)
 	}
 	if a.has(engine.WrongIfOurs) && !a.has(engine.NotRedis) {
-		s.log.Warn().Int64("offset", a.clues[engine.WrongIfOurs]).Msg("The AOF began in Redis, and a JSON write in it was " +
+		r.log.Warn().Int64("offset", a.clues[engine.WrongIfOurs]).Msg("The AOF began in Redis, and a JSON write in it was " +
 			"replayed as RedisJSON runs it. If Redis has not written it, stop the server before any write, and name the " +
 			"one that has by " + meaningLines)
 	}
 	if a.guessedFlush {
-		s.log.Warn().Msg("A flush in the AOF has met dictionaries of FT.DICTADD. If release 0.5.0 has logged it under " +
+		r.log.Warn().Msg("A flush in the AOF has met dictionaries of FT.DICTADD. If release 0.5.0 has logged it under " +
 			"another name of the search module than today's, they may have other words than before. BGREWRITEAOF ends this " +
 			"warning")
 	}
-	s.loader.checkStream()
-	s.loader.advise(a.endsEarly)
+	r.loader.checkStream()
+	r.loader.advise(a.endsEarly)
 }
 
 // findAuthors opens the parts of the AOF that is being loaded, and passes them to aof.FindAuthors.
-func (s *Storage) findAuthors(parts []aof.Sized, summing bool) aof.Authors {
+func (r *replay) findAuthors(parts []aof.Sized, summing bool) aof.Authors {
 	var open []aof.Extent
 	for _, p := range parts {
-		f, err := s.fs.Open(s.appending.log.Path(p.Part))
+		f, err := r.fs.Open(r.aof.Path(p.Part))
 		if err != nil {
 			break // The load fails at this part too, and says why.
 		}

@@ -17,18 +17,18 @@ import (
 
 // restoreHistory adopts the replication id and offset from a loaded RDB file's aux fields. A replica can then resume
 // from there. If the server is a primary, its former replicas can resume with PSYNC.
-func (s *Storage) restoreHistory(aux map[string]string) {
-	h, id := s.history, aux[auxID]
+func (l *loader) restoreHistory(aux map[string]string) {
+	h, id := l.history, aux[auxID]
 	offset, err := strconv.ParseInt(aux[auxOffset], 10, 64)
 	if len(id) != len(h.ID()) || err != nil || offset < 0 {
 		h.Stop() // No replica can resume without an id, so drop the backlog that the load has filled.
 		return
 	}
-	h.Restore(id, offset, s.streamDB(aux), s.isReplica())
+	h.Restore(id, offset, l.streamDB(aux), l.isReplica())
 	h.RestoreRecord(aux[snapshot.SyncSet], aux[snapshot.SyncAncestry])
 	h.AddEarlier(earlierOf(aux)...)
 	from := aof.ParseSource(aux[auxSource])
-	if s.isReplica() {
+	if l.isReplica() {
 		h.SetSource(repl.Source(from))
 	} else {
 		h.NoWriteSince(offset - from.Idle) // The load has appended only the deletions of expired keys.
@@ -45,7 +45,7 @@ func earlierOf(aux map[string]string) []repl.Span {
 }
 
 // streamDB returns the database that the replication stream had selected when the snapshot was made, or 0.
-func (s *Storage) streamDB(aux map[string]string) int {
+func (s *server) streamDB(aux map[string]string) int {
 	db, err := strconv.Atoi(aux[auxDB])
 	if err != nil {
 		return 0
@@ -61,39 +61,39 @@ func (s *Storage) streamDB(aux map[string]string) int {
 //     again, or it is not part of the history.
 //   - A primary begins a new history that continues the old one up to the note, and starts with the tail.
 //   - In strict mode both drop the tail: none of it was acknowledged, and the position must be exact.
-func (s *Storage) restoreCheckpoint(r *replay) error {
-	if r.damaged && s.distrust(r.checkpoint.Position) {
+func (r *replay) restoreCheckpoint() error {
+	if r.damaged && r.distrust(r.checkpoint.Position) {
 		return nil
 	}
 	p := r.checkpoint
 	tail := p.end - p.at
 	var exact, isReplica bool
-	s.Hold(func() { exact, isReplica = s.strict() && p.InSet(), s.isReplica() })
+	r.Hold(func() { exact, isReplica = r.strict() && p.InSet(), r.isReplica() })
 	switch {
 	case p.ID == "":
 		return nil
 	case exact && tail > 0:
-		if err := s.dropTail(r); err != nil {
+		if err := r.dropTail(); err != nil {
 			return err
 		}
-		return s.restoreCheckpoint(r)
+		return r.restoreCheckpoint()
 	case tail > tailMax:
-		s.log.Info().Int64("tail_bytes", tail).Str("history", p.ID).
+		r.log.Info().Int64("tail_bytes", tail).Str("history", p.ID).
 			Msg("The AOF has too much data after its last noted replication offset: a full sync comes next")
 		return nil
 	case !isReplica:
-		return s.continueFromCheckpoint(p)
+		return r.continueFromCheckpoint(p)
 	case tail > 0:
-		if err := s.dropTail(r); err != nil {
+		if err := r.dropTail(); err != nil {
 			return err
 		}
 	}
-	s.Locked(func() {
-		s.history.Restore(p.ID, p.Offset, s.known(p.DB), true)
-		s.history.SetSource(repl.Source(p.Source))
-		s.restoreRecord(p.Position)
+	r.batch(func() {
+		r.history.Restore(p.ID, p.Offset, r.known(p.DB), true)
+		r.history.SetSource(repl.Source(p.Source))
+		r.restoreRecord(p.Position)
 	})
-	s.log.Info().Int64("offset", p.Offset).Str("history", p.ID).
+	r.log.Info().Int64("offset", p.Offset).Str("history", p.ID).
 		Msg("The AOF ends at a noted replication offset, from which this replica can resume")
 	return nil
 }
@@ -101,13 +101,13 @@ func (s *Storage) restoreCheckpoint(r *replay) error {
 // distrust keeps a server with a damaged AOF from adopting the replication position noted in it, so that any server
 // with good data outranks it and replaces its data. On a primary outside strict mode it does nothing and reports false:
 // that primary serves in any case, and without a position it would send the damage to its replicas in a full sync.
-func (s *Storage) distrust(noted aof.Position) (distrusted bool) {
-	s.Locked(func() {
-		distrusted = s.strict() || s.isReplica()
-		if s.strict() {
-			s.history.Renew()
-			s.history.Distrust(noted.Set, noted.Offset-noted.Source.Idle)
-			s.log.Warn().Msg("Strict mode replaces this data by another server's. Only SENTINEL FAILOVER FORCE lets it lead")
+func (r *replay) distrust(noted aof.Position) (distrusted bool) {
+	r.batch(func() {
+		distrusted = r.strict() || r.isReplica()
+		if r.strict() {
+			r.history.Renew()
+			r.history.Distrust(noted.Set, noted.Offset-noted.Source.Idle)
+			r.log.Warn().Msg("Strict mode replaces this data by another server's. Only SENTINEL FAILOVER FORCE lets it lead")
 		}
 	})
 	return distrusted
@@ -115,9 +115,9 @@ func (s *Storage) distrust(noted aof.Position) (distrusted bool) {
 
 // restoreRecord adopts the strict-mode fields of a position noted in the AOF: the id of the data, the last in-sync set,
 // and the ancestry (under which groups' sets the data was written).
-func (s *Storage) restoreRecord(p aof.Position) {
-	h := s.history
-	if p.Data != "" && s.KeepsAll() {
+func (r *replay) restoreRecord(p aof.Position) {
+	h := r.history
+	if p.Data != "" && r.KeepsAll() {
 		h.SetHolder(repl.Holder{Run: h.Holder().Run, Data: p.Data})
 	}
 	h.RestoreRecord(p.Set, p.Ancestry)
@@ -125,18 +125,18 @@ func (s *Storage) restoreRecord(p aof.Position) {
 
 // dropTail moves the bytes after the last position note out of the AOF. Their commands have already run, so it then
 // empties the databases and loads the AOF again.
-func (s *Storage) dropTail(r *replay) error {
+func (r *replay) dropTail() error {
 	p := r.checkpoint
-	name, err := s.appending.log.CutTail(p.part, p.at, r.cutWarrant(p.part, p.at))
+	name, err := r.aof.CutTail(p.part, p.at, r.cutWarrant(p.part, p.at))
 	if err != nil {
-		s.log.Warn().Err(err).Msg("Cannot move the end of the AOF to another file")
+		r.log.Warn().Err(err).Msg("Cannot move the end of the AOF to another file")
 		return err
 	}
-	s.log.Warn().Int64("bytes", p.end-p.at).Str("history", p.ID).Str("file", name).Int64("offset", p.Offset).
+	r.log.Warn().Int64("bytes", p.end-p.at).Str("history", p.ID).Str("file", name).Int64("offset", p.Offset).
 		Msg("The end of the AOF has no replication offset: it is moved to another file, and the stream resumes before it")
-	s.Locked(func() {
-		s.engine.Keyspace.FlushAll(false)
-		s.adoptSlotMap(nil)
+	r.batch(func() {
+		r.engine.Keyspace.FlushAll(false)
+		r.adoptSlotMap(nil)
 	})
 	r.before = 0
 	if _, err = r.all(); err != nil {
@@ -151,45 +151,45 @@ func (s *Storage) dropTail(r *replay) error {
 
 // continueFromCheckpoint begins a primary's new replication history at p, and appends the AOF's commands after p to the
 // replication stream.
-func (s *Storage) continueFromCheckpoint(p checkpoint) error {
-	f, err := s.fs.Open(s.appending.log.Path(p.part))
+func (r *replay) continueFromCheckpoint(p checkpoint) error {
+	f, err := r.fs.Open(r.aof.Path(p.part))
 	if err != nil {
 		return fmt.Errorf("read the end of the AOF: %w", err)
 	}
 	defer func() { _ = f.Close() }() // The file was only read.
 	in := aof.NewReader(io.NewSectionReader(f, p.at, p.end-p.at), p.at)
-	s.Locked(func() {
-		s.history.Restore(p.ID, p.Offset, s.known(p.DB), false)
-		s.restoreRecord(p.Position)
-		s.history.SetSource(repl.Source{Idle: p.Source.Idle})
+	r.batch(func() {
+		r.history.Restore(p.ID, p.Offset, r.known(p.DB), false)
+		r.restoreRecord(p.Position)
+		r.history.SetSource(repl.Source{Idle: p.Source.Idle})
 		db := p.db
 		var b aof.Batch
 		for err == nil {
 			err = in.Next(&b)
 			for _, c := range b.Commands {
-				db = s.appendAgain(db, c.Argv)
+				db = r.appendAgain(db, c.Argv)
 			}
 		}
 	})
 	if !errors.Is(err, io.EOF) {
 		return fmt.Errorf("read the end of the AOF: %w", err)
 	}
-	s.log.Info().Int64("offset", p.Offset).Str("history", p.ID).
+	r.log.Info().Int64("offset", p.Offset).Str("history", p.ID).
 		Msg("The AOF notes a replication offset: replicas that are not beyond it can resume")
 	return nil
 }
 
 // appendAgain appends a command from the AOF to the replication stream. It returns the database that is selected after
 // the command.
-func (s *Storage) appendAgain(db int, argv [][]byte) int {
+func (r *replay) appendAgain(db int, argv [][]byte) int {
 	switch {
 	case session.EqualFold(argv[0], "select") && len(argv) == 2:
 		n, _ := integer.Parse(argv[1]) // This SELECT has been replayed already, so its argument is valid.
 		return int(n)
 	case session.EqualFold(argv[0], "multi"), session.EqualFold(argv[0], "exec"):
-		s.history.Append(effects.AnyDB, resp.AppendCommand(nil, argv...))
+		r.history.Append(effects.AnyDB, resp.AppendCommand(nil, argv...))
 	default:
-		s.history.Append(db, resp.AppendCommand(nil, argv...))
+		r.history.Append(db, resp.AppendCommand(nil, argv...))
 	}
 	return db
 }

@@ -10,7 +10,8 @@ import (
 // TestNoPlace checks that a snapshot has no replication position once the data was dropped for a full sync that is
 // still running. A replica that started from such a file would resume without the missing data.
 func TestNoPlace(t *testing.T) {
-	s := &Storage{server: &server{config: configs.New(), history: repl.New(repl.NewID(), 1<<20)}}
+	shared := &server{config: configs.New(), history: repl.New(repl.NewID(), 1<<20)}
+	s := &appender{scheduler: &scheduler{server: shared}}
 	s.Jobs.server = s.server
 	s.history.Adopt(repl.NewID(), 100, 3)
 	if aux := s.Jobs.historyAux(); len(aux) != 3 || aux[0].Value != "3" || aux[2].Value != "100" {

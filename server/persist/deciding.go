@@ -10,11 +10,27 @@ import (
 	"valkey/server/persist/core"
 )
 
-// step passes an event to the core.Schedule, and carries out the actions that it returns. The result is the answer for
-// the client, if the event has one.
-func (s *Storage) step(ev core.Event) core.Answer { return s.stepAt(ev, s.engine.Front.Clocks()) }
+// scheduler is what saver and appender share, so that their snapshots take turns.
+type scheduler struct {
+	*server
+	Jobs     Jobs
+	schedule core.Schedule
+	// stepAt is Storage.decide.
+	stepAt func(ev core.Event, now clock.Reading) core.Answer
+}
 
-func (s *Storage) stepAt(ev core.Event, now clock.Reading) (answer core.Answer) {
+// step is stepAt at the time of the current batch.
+func (s *scheduler) step(ev core.Event) core.Answer { return s.stepAt(ev, s.engine.Front.Clocks()) }
+
+// Running reports whether a snapshot of one of the given kinds is being made. No kinds means all but Export. A rewrite
+// also counts before its snapshot begins, and while its files are being installed.
+func (s *scheduler) Running(kinds ...Kind) bool {
+	return s.schedule.Log.Rewriting && Rewrite.among(kinds) || s.Jobs.runs(kinds)
+}
+
+// decide passes an event to the core.Schedule, and carries out the actions that it returns. The result is the answer
+// for the client, if the event has one.
+func (s *Storage) decide(ev core.Event, now clock.Reading) (answer core.Answer) {
 	for _, a := range s.schedule.Step(ev, s.world(), now) {
 		switch a := a.(type) {
 		case core.Save:
@@ -29,7 +45,7 @@ func (s *Storage) stepAt(ev core.Event, now clock.Reading) (answer core.Answer) 
 			s.abortRewrite()
 		case core.Writes:
 			s.engine.States.SetDiskError(s.diskError(a))
-			s.engine.States.Set(state.AOFFails, s.appending.seen.Err != nil)
+			s.engine.States.Set(state.AOFFails, s.seen.Err != nil)
 		case core.Answer:
 			answer = a
 		case core.Note:
@@ -42,7 +58,7 @@ func (s *Storage) stepAt(ev core.Event, now clock.Reading) (answer core.Answer) 
 func (s *Storage) world() core.World {
 	c := s.config
 	e := s.engine
-	a := &s.appending
+	a := &s.appender
 	return core.World{
 		Changes: e.Keyspace.Dirty(), Busy: s.Running(), Saving: s.Running(Save, Sync), Yielded: e.Busy(),
 		Held:       e.Switches.CronPaused || e.States.Any(state.Loading|state.AsyncLoading),
@@ -59,7 +75,7 @@ func (s *Storage) diskError(w core.Writes) error {
 	case w == core.Taken:
 		return nil
 	case w == core.LogFailed:
-		return engine.ErrDiskLog(configs.Strerror(s.appending.seen.Err))
+		return engine.ErrDiskLog(configs.Strerror(s.seen.Err))
 	case w == core.BaseFailed:
 		return engine.ErrNoBase
 	case s.config.ExtendedRedisCompatibility:

@@ -102,7 +102,7 @@ func (s *server) mayDiscard(next successor) (permit, error) {
 
 // judge decides whether the current data must be set aside before next replaces it.
 func (s *server) judge(next successor) rule.Verdict {
-	if next.origin == nil || !s.setsAside() {
+	if next.origin == nil || !s.preserver.setsAside() {
 		return rule.Verdict{}
 	}
 	return rule.Judge(s.origin(*next.origin), *next.origin)
@@ -166,7 +166,7 @@ type permit struct {
 
 // flush empties the databases. The engine lock is held.
 func (p permit) flush(lazy bool) {
-	p.s.setAside.damaged = false
+	p.s.preserver.damaged = false
 	p.s.engine.Keyspace.FlushAll(lazy)
 	// If memory is short, this frees the old data now, before the load needs the space.
 	p.s.engine.Memory.CanStore(p.peakBytes)
@@ -181,7 +181,7 @@ func (p permit) flushForLoad() {
 
 // exchange swaps the live databases with aside. The engine lock is held.
 func (p permit) exchange(spare *store.SpareDBs) {
-	p.s.setAside.damaged = false
+	p.s.preserver.damaged = false
 	p.s.engine.Keyspace.Exchange(spare)
 }
 

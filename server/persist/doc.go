@@ -2,6 +2,9 @@
 // a full sync, and in a restore. It also runs every snapshot, whatever it is for ([Jobs]). Package core decides when to
 // save and rewrite, package aof has the AOF's files, and discard.go decides whether the current data may be destroyed.
 //
+// A [Storage] has a part for each job: saver writes the RDB file, appender the AOF, loader reads snapshots, preserver
+// sets data aside, and past keeps the AOFs that rewrites replace. A replay loads an AOF, for a start or a [Recoverer].
+//
 // In identifiers, "log" is the AOF and a "copy" is the snapshot of a full sync. The AOF's parts are a base (a snapshot)
 // and increments (the writes since). A note is a comment line in an increment that records the replication offset.
 //

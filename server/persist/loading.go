@@ -333,7 +333,7 @@ func (l *loader) loadFile(name string, how load) (snapshot.Loaded, bool, error) 
 		}
 	})
 	if err == nil {
-		l.claimDump(name)
+		l.preserver.claimDump(name)
 	}
 	return loaded, true, err
 }

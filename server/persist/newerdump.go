@@ -27,25 +27,25 @@ const (
 )
 
 // loggedAux returns the field auxLogged for an RDB file that begins now, or nothing while the AOF lacks its base.
-func (s *Storage) loggedAux() []snapshot.Aux {
-	switch a := &s.appending; {
-	case !s.schedule.Log.On:
+func (a *appender) loggedAux() []snapshot.Aux {
+	switch {
+	case !a.schedule.Log.On:
 		return []snapshot.Aux{{Name: auxLogged, Value: notLogged}}
-	case s.Durable() < 0 || a.base == "":
+	case a.Durable() < 0 || a.base == "":
 		return nil
 	default:
-		status := a.log.Status()
+		status := a.aof.Status()
 		return []snapshot.Aux{{Name: auxLogged, Value: fmt.Sprint(a.base, " ", status.Size+int64(status.Buffered))}}
 	}
 }
 
 // noteBase records the fingerprint of the AOF's present base. It takes the engine lock itself.
-func (s *Storage) noteBase() {
+func (a *appender) noteBase() {
 	var base fingerprint
-	if files, err := s.appending.log.Files(); err == nil {
-		base = fingerprintOf(s.fs, files.First)
+	if files, err := a.aof.Files(); err == nil {
+		base = fingerprintOf(a.fs, files.First)
 	}
-	s.Hold(func() { s.appending.base = base })
+	a.Hold(func() { a.base = base })
 }
 
 // snapshotFile is what the file system and the aux fields say about a file.
@@ -106,10 +106,10 @@ const (
 )
 
 // ageOf relates dump to the AOF that r has loaded, whose files were log before the load. Positions count before times.
-func (s *Storage) ageOf(dump snapshotFile, log *aof.Files, r *replay) dumpAge {
+func (p *preserver) ageOf(dump snapshotFile, log *aof.Files, noted aof.Position) dumpAge {
 	last, included := dump.lastWrite(), false
-	s.Hold(func() { included = s.history.Includes(last.ID, last.End) })
-	base := examine(s.fs, log.First)
+	p.Hold(func() { included = p.history.Includes(last.ID, last.End) })
+	base := examine(p.fs, log.First)
 	var loggedBase fingerprint
 	var loggedBytes int64
 	fields, _ := fmt.Sscan(dump.aux[auxLogged], &loggedBase, &loggedBytes) // The count shows an error.
@@ -124,7 +124,7 @@ func (s *Storage) ageOf(dump snapshotFile, log *aof.Files, r *replay) dumpAge {
 	switch {
 	case included, dump.content == base.content:
 		return continued
-	case dump.continues(r.checkpoint.ID) && (last.ID != r.checkpoint.ID || last.End > r.checkpoint.Offset),
+	case dump.continues(noted.ID) && (last.ID != noted.ID || last.End > noted.Offset),
 		sameLog && loggedBytes > log.Bytes:
 		return maybeNewer
 	case sameLog, predates:
@@ -137,74 +137,74 @@ func (s *Storage) ageOf(dump snapshotFile, log *aof.Files, r *replay) dumpAge {
 	return continued
 }
 
-// keepNewerDump sets the RDB file aside if it may have writes that the AOF lacks, since the next save replaces it. r
-// has loaded that AOF, whose files were log before the load.
-func (s *Storage) keepNewerDump(ctx context.Context, log *aof.Files, r *replay) error {
+// keepNewerDump sets the RDB file aside if it may have writes that the AOF lacks, since the next save replaces it. The
+// AOF's files were log before the load, and noted is the last position in them.
+func (p *preserver) keepNewerDump(ctx context.Context, l *loader, log *aof.Files, noted aof.Position) error {
 	name, waived := "", false
-	s.Hold(func() { name, waived = s.DataFile(), s.config.SetAside == configs.SetAsideNo })
-	if waived || s.dumpWithData(name) == 0 {
+	p.Hold(func() { name, waived = p.DataFile(), p.config.SetAside == configs.SetAsideNo })
+	if waived || p.dumpWithData(name) == 0 {
 		return nil
 	}
-	dump := examine(s.fs, name)
-	age := s.ageOf(dump, log, r)
+	dump := examine(p.fs, name)
+	age := p.ageOf(dump, log, noted)
 	if age == placed { // See dumpWarrant.
-		s.log.Warn().Str("file", name).Msg("The RDB file that was put here is not loaded, because appendonly is yes")
+		p.log.Warn().Str("file", name).Msg("The RDB file that was put here is not loaded, because appendonly is yes")
 		return nil
 	}
 	var difference error
 	if age == maybeNewer {
-		difference = s.compareData(ctx, name)
+		difference = l.compareData(ctx, name)
 	}
 	if difference == nil {
-		s.claimDump(name)
+		p.claimDump(name)
 		return nil
 	}
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
 	if errors.Is(difference, snapshot.ErrDiffers) {
-		s.log.Warn().Str("file", name).Msg("The RDB file has other data than the AOF, and may be newer. Only the AOF is " +
+		p.log.Warn().Str("file", name).Msg("The RDB file has other data than the AOF, and may be newer. Only the AOF is " +
 			"loaded, because appendonly is yes")
 	} else {
-		s.log.Warn().Err(difference).Str("file", name).Msg("The RDB file cannot be compared with the AOF, and may be " +
+		p.log.Warn().Err(difference).Str("file", name).Msg("The RDB file cannot be compared with the AOF, and may be " +
 			"newer. Only the AOF is loaded, because appendonly is yes")
 	}
-	item, err := s.keepDump(name, rule.Newer)
-	s.Hold(func() { s.setAside.newer = setAsideCopy{at: dump.lastWrite(), name: item} })
-	return s.cannotSetAside(err)
+	item, err := p.keepDump(name, rule.Newer)
+	p.Hold(func() { p.newer = setAsideCopy{at: dump.lastWrite(), name: item} })
+	return p.cannotSetAside(err)
+}
+
+// dropOvertakenDump deletes the item that keepNewerDump has made, once replication has brought all of its writes. That
+// is the rule after a crash during a full sync. It takes the engine lock itself.
+func (p *preserver) dropOvertakenDump(durable func() int64) {
+	item := ""
+	p.Hold(func() {
+		newer := p.newer
+		covers := func(h repl.Span) bool { return h.ID == newer.at.ID && h.End >= newer.at.End }
+		if slices.ContainsFunc(p.history.Current(), covers) && durable() >= newer.at.End {
+			item, p.newer = newer.name, setAsideCopy{}
+		}
+	})
+	if item != "" && p.keeper.Folder().Delete(item) == nil {
+		p.log.Info().Str("item", item).Msg("The data has caught up with the RDB file that was set aside, so that is deleted")
+	}
 }
 
 // compareData returns nil if the named RDB file has the data that is in memory. That decides the case of a file that
 // was saved at a shutdown by a server that notes no positions.
-func (s *Storage) compareData(ctx context.Context, name string) error {
-	f, err := s.fs.Open(name)
+func (l *loader) compareData(ctx context.Context, name string) error {
+	f, err := l.fs.Open(name)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = f.Close() }() // The file is only read.
 	var o snapshot.LoadOptions
 	var functions [][]byte
-	s.Hold(func() {
-		o = s.loader.loadOptions(f, 0, load{locked: s.Hold, quit: ctx.Done()})
-		o.Memory = loadMemory{s.engine.Memory} // Unlike the load, a start can do without the comparison.
-		functions = s.scripts.Codes()
+	l.Hold(func() {
+		o = l.loadOptions(f, 0, load{locked: l.Hold, quit: ctx.Done()})
+		o.Memory = loadMemory{l.engine.Memory} // Unlike the load, a start can do without the comparison.
+		functions = l.scripts.Codes()
 	})
-	s.log.Info().Str("file", name).Msg("Comparing the data with the RDB file, which may be newer than the AOF")
+	l.log.Info().Str("file", name).Msg("Comparing the data with the RDB file, which may be newer than the AOF")
 	return snapshot.Compare(o, functions)
-}
-
-// dropOvertakenDump deletes the item that keepNewerDump has made, once replication has brought all of its writes. That
-// is the rule after a crash during a full sync. It takes the engine lock itself.
-func (s *Storage) dropOvertakenDump() {
-	item := ""
-	s.Hold(func() {
-		newer := s.setAside.newer
-		covers := func(h repl.Span) bool { return h.ID == newer.at.ID && h.End >= newer.at.End }
-		if slices.ContainsFunc(s.history.Current(), covers) && s.Durable() >= newer.at.End {
-			item, s.setAside.newer = newer.name, setAsideCopy{}
-		}
-	})
-	if item != "" && s.keeper.Folder().Delete(item) == nil {
-		s.log.Info().Str("item", item).Msg("The data has caught up with the RDB file that was set aside, so that is deleted")
-	}
 }

@@ -11,6 +11,7 @@ import (
 	"valkey/configs"
 	"valkey/frontend/shell"
 	"valkey/server/aof"
+	"valkey/server/engine/observe"
 	"valkey/server/repl"
 	"valkey/server/snapshot"
 	"valkey/store/envelope"
@@ -45,7 +46,7 @@ func (j *Jobs) Options(out snapshot.Target, v rdb.Version, aofBase bool) snapsho
 }
 
 // FileCodec returns the codec that rdbcompression selects for whole files, or None.
-func (s *Storage) FileCodec() envelope.Codec {
+func (s *server) FileCodec() envelope.Codec {
 	switch s.config.Rdbcompression {
 	case configs.RdbcompressionLZ4:
 		return envelope.LZ4
@@ -126,4 +127,14 @@ const (
 func (j *Jobs) tempFile(extension string) string {
 	j.files++
 	return shell.PathInDir(j.config, fmt.Sprintf("temp-%d-%d.%s", os.Getpid(), j.files, extension))
+}
+
+// snapshotNow makes a whole snapshot without releasing the engine lock.
+func (j *Jobs) snapshotNow(o snapshot.Options) error {
+	job, err := snapshot.Start(o)
+	if err == nil {
+		err = job.Drain().Err
+	}
+	j.announce(observe.SnapshotEnded, err)
+	return err
 }

@@ -18,7 +18,7 @@ func (s *server) origin(next rule.Data) rule.Data {
 		Offset: h.Offset(), Histories: spans(h.Current()), Last: h.Record(), Ancestry: h.Ancestry(), Idle: h.Source().Idle,
 	}
 	_, related := rule.Shared(own, next)
-	own.Damaged = s.setAside.damaged && !related
+	own.Damaged = s.preserver.damaged && !related
 	own.Empty = s.Empty() && !own.Damaged
 	return own
 }
@@ -53,11 +53,11 @@ func spans(list []repl.Span) []rule.Span {
 
 // noteOrigin records what a loaded AOF says about its data besides the position: that it is damaged, or else which
 // earlier replication histories it includes.
-func (s *Storage) noteOrigin(r *replay) {
+func (r *replay) noteOrigin() {
 	if r.damaged {
-		s.setAside.damaged = true
-	} else if s.history.Active() {
-		s.history.AddEarlier(r.earlier...)
+		r.preserver.damaged = true
+	} else if r.history.Active() {
+		r.history.AddEarlier(r.earlier...)
 	}
 }
 

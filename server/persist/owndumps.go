@@ -65,21 +65,21 @@ func (o *ownDumps) has(content fingerprint) bool {
 }
 
 // claimDump records that a save may replace the named file as it is now.
-func (s *server) claimDump(name string) { s.dumps.claim(name, fingerprintOf(s.fs, name)) }
+func (p *preserver) claimDump(name string) { p.dumps.claim(name, fingerprintOf(p.fs, name)) }
 
 // dumpWarrant returns the warrant for replacing the RDB file by the file temp. It first sets aside a file that is not
 // this server's own, such as a backup that was put there, or one that CONFIG SET dir has led to. It never refuses,
 // since a failed save would stop all writes. The caller holds the engine lock, but the warrant does not need it.
-func (s *Storage) dumpWarrant(temp string) datafile.Warrant {
-	s.instructKeeper()
-	guards := s.setsAside()
+func (p *preserver) dumpWarrant(temp string) datafile.Warrant {
+	p.instructKeeper()
+	guards := p.setsAside()
 	return func(name string) error {
-		if guards && !s.dumps.has(fingerprintOf(s.fs, name)) {
-			if _, err := s.keepDump(name, rule.Foreign); err != nil {
-				s.giveUp(err)
+		if guards && !p.dumps.has(fingerprintOf(p.fs, name)) {
+			if _, err := p.keepDump(name, rule.Foreign); err != nil {
+				p.giveUp(err)
 			}
 		}
-		s.dumps.claim(name, fingerprintOf(s.fs, temp))
+		p.dumps.claim(name, fingerprintOf(p.fs, temp))
 		return nil
 	}
 }

@@ -38,23 +38,34 @@ type Recovery struct {
 	Dump  string
 }
 
-// Recover replays an AOF up to a point, and saves the result atomically as a dump. It is only for a new server
-// that never serves. Such a server stays in the loading state, so no key expires. Recover takes the engine lock itself.
-func (s *Storage) Recover(want Recovery) (got Recovered, err error) {
-	authors, err := s.replayTo(want)
+// Recoverer turns AOFs into dumps. Its methods take the engine lock themselves.
+type Recoverer struct {
+	replayer
+	jobs *Jobs
+}
+
+// Recoverer dedicates a new server to recovery. It must never serve: it stays in the loading state, so no key expires.
+func (s *Storage) Recoverer() *Recoverer {
+	s.recovers = true
+	return &Recoverer{replayer{server: s.server, loader: &s.loader}, &s.Jobs}
+}
+
+// Recover replays an AOF up to a point, and saves the result atomically as a dump.
+func (c *Recoverer) Recover(want Recovery) (got Recovered, err error) {
+	authors, err := c.replayTo(want)
 	if err != nil {
 		return got, err
 	}
-	s.Hold(func() {
-		if failed := s.engine.Stats.UnexpectedErrors; failed > 0 {
+	c.Hold(func() {
+		if failed := c.engine.Stats.UnexpectedErrors; failed > 0 {
 			err = fmt.Errorf("%d commands of the append-only file have failed, so the dump would be wrong", failed)
 			return
 		}
-		aux := s.keepOnly(want.Keys)
-		unserved := s.leaveOut(routing.RecoveryOf(&s.engine.Parts).ReleaseHidden())
-		got = s.count()
+		aux := c.keepOnly(want.Keys)
+		unserved := c.leaveOut(routing.RecoveryOf(&c.engine.Parts).ReleaseHidden())
+		got = c.count()
 		got.Unserved = unserved
-		o := s.recoveredOptions(want.Dump)
+		o := c.recoveredOptions(want.Dump)
 		o.Aux = append(o.Aux, aux...)
 		// If a release before 0.5.0 may have written the AOF last, omit these fields. The dump then looks like that
 		// release's, and the server that loads it logs upgrade advice.
@@ -64,17 +75,17 @@ func (s *Storage) Recover(want Recovery) (got Recovered, err error) {
 			o.Aux = append(o.Aux, base.aux()...)
 		}
 		o.Aux = append(o.Aux, snapshot.Aux{Name: auxPointInTime, Value: strconv.FormatInt(want.Point.Unix, 10)})
-		err = s.snapshotNow(o)
+		err = c.jobs.snapshotNow(o)
 	})
 	return got, err
 }
 
 // keepOnly deletes all keys but the given ones, and returns the aux fields that say so.
-func (s *Storage) keepOnly(keys KeyPattern) []snapshot.Aux {
+func (c *Recoverer) keepOnly(keys KeyPattern) []snapshot.Aux {
 	if keys == nil {
 		return nil
 	}
-	for db := range s.store.Each {
+	for db := range c.store.Each {
 		drop := func(e store.Entry) {
 			if !keys.has(e.Key()) {
 				db.Remove(e)
@@ -88,28 +99,27 @@ func (s *Storage) keepOnly(keys KeyPattern) []snapshot.Aux {
 }
 
 // leaveOut deletes the keys of slots, and returns their number.
-func (s *Storage) leaveOut(slots *slot.Set) (keys int) {
+func (c *Recoverer) leaveOut(slots *slot.Set) (keys int) {
 	for n := range slots.All() {
-		keys += s.engine.Keyspace.SlotKeys(n)
+		keys += c.engine.Keyspace.SlotKeys(n)
 	}
-	s.engine.Keyspace.DropSlots(slots, false, nil)
+	c.engine.Keyspace.DropSlots(slots, false, nil)
 	return keys
 }
 
 // Replay is like Recover, but saves nothing.
-func (s *Storage) Replay(point aof.Point) error {
-	_, err := s.replayTo(Recovery{Point: point})
+func (c *Recoverer) Replay(point aof.Point) error {
+	_, err := c.replayTo(Recovery{Point: point})
 	return err
 }
 
-func (s *Storage) replayTo(want Recovery) (*authorship, error) {
+func (c *Recoverer) replayTo(want Recovery) (*authorship, error) {
 	point := want.Point
-	s.recovers = true
-	a := newAuthorship(s.config, func(summing bool) aof.Authors { return aof.FindAuthors(point.Log, summing) })
-	first := &replay{s: s, locked: s.Hold, authorship: a}
+	a := newAuthorship(c.config, func(summing bool) aof.Authors { return aof.FindAuthors(point.Log, summing) })
+	first := &replay{replayer: c.replayer, locked: c.Hold, authorship: a}
 	// In an AOF that began in Redis, any key may show what a command means.
 	if want.Sifts && writerOf(point.Log[0].Aux()).kind != byRedis {
-		first.sieve = &sieve{keys: want.Keys, catalog: &s.engine.Cmds.Shared().Catalog}
+		first.sieve = &sieve{keys: want.Keys, catalog: &c.engine.Cmds.Shared().Catalog}
 	}
 	return a, first.unambiguously(func(r *replay) error {
 		for i, p := range point.Parts {
@@ -126,18 +136,18 @@ func (s *Storage) replayTo(want Recovery) (*authorship, error) {
 }
 
 // recoveredOptions announces the save of a recovered dump to the observers, and returns its snapshot options.
-func (s *Storage) recoveredOptions(dump string) snapshot.Options {
+func (c *Recoverer) recoveredOptions(dump string) snapshot.Options {
 	f := &snapshot.File{
-		FS: s.fs, Temp: fmt.Sprintf("%s.%d.tmp", dump, os.Getpid()), Name: dump, Warrant: datafile.Ordered,
+		FS: c.fs, Temp: fmt.Sprintf("%s.%d.tmp", dump, os.Getpid()), Name: dump, Warrant: datafile.Ordered,
 		Incremental: true,
 	}
-	s.announce(observe.SaveBegins, nil)
-	return s.Jobs.Options(f, rdb.V80, false)
+	c.announce(observe.SaveBegins, nil)
+	return c.jobs.Options(f, rdb.V80, false)
 }
 
-func (s *Storage) count() (got Recovered) {
+func (c *Recoverer) count() (got Recovered) {
 	now := clock.WallNow()
-	for db := range s.store.Each {
+	for db := range c.store.Each {
 		got.Keys += db.Len()
 		if db.Volatile() == 0 {
 			continue

@@ -113,7 +113,7 @@ func (r *replacement) runByFile() error {
 	persistent := false
 	s.Hold(func() {
 		f = copyFile{fs: s.fs, temp: s.Jobs.tempFile("rdb"), name: s.DataFile(), syncBytes: receivedSync}
-		f.warrant = s.dumpWarrant(f.temp)
+		f.warrant = s.preserver.dumpWarrant(f.temp)
 		persistent = len(s.config.Save) > 0 || s.config.Appendonly || !s.config.RdbDelSyncFiles
 	})
 	in, err := f.receive(r.From)
@@ -168,7 +168,7 @@ func (r *replacement) admit(f vfs.File) (err error) {
 		return err
 	}
 	s.Locked(func() {
-		r.saves = s.saving.saves
+		r.saves = s.saves
 		if !r.Wanted() {
 			err = ErrUnwanted
 			return
@@ -222,7 +222,7 @@ type replacement struct {
 	loads bool
 	// file is the path of the received snapshot. It is empty for a diskless load.
 	file string
-	// saves is the value of the counter saving.saves just before the received file was renamed into place. If the counter
+	// saves is the value of the counter saver.saves just before the received file was renamed into place. If the counter
 	// has grown since, a save may have overwritten the file.
 	saves int64
 	s     *Storage
@@ -264,7 +264,7 @@ func (r *replacement) run() error {
 	}
 	withLog := false
 	s.Hold(func() {
-		withLog = err == nil && r.file != "" && r.saves == s.saving.saves && loaded.Version.Native() &&
+		withLog = err == nil && r.file != "" && r.saves == s.saves && loaded.Version.Native() &&
 			s.config.Appendonly && s.config.AofUseRdbPreamble && !s.schedule.Log.On
 	})
 	if withLog {

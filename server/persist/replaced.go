@@ -2,7 +2,6 @@ package persist
 
 import (
 	"cmp"
-	"path"
 	"time"
 
 	"valkey/configs"
@@ -12,6 +11,7 @@ import (
 // past is what the server knows about the earlier states that its AOFs can recover. The engine lock guards all but
 // reach, which only KeepLog uses.
 type past struct {
+	*server
 	// restored is true from a restore, here or on the primary, until a new AOF has replaced that of the former data.
 	restored bool
 	// ended is when the AOF was switched off, until a new one has replaced it. Otherwise it is zero.
@@ -27,49 +27,48 @@ type past struct {
 
 // keepReplaced preserves the AOF files that w is about to replace, for aof-keep-replaced-seconds, or so that another
 // point can be chosen after a restore. A failure does not stop the rewrite, which may be what frees the disk.
-func (s *Storage) keepReplaced(w *aof.Rewrite) {
+func (p *past) keepReplaced(w *aof.Rewrite) {
 	var restored, wanted bool
 	var ended time.Time
-	s.Hold(func() {
-		ended = s.past.ended
-		restored = s.past.restored && s.config.SetAside != configs.SetAsideNo
-		wanted = restored || s.config.AofKeepReplacedSeconds > 0
+	p.Hold(func() {
+		ended = p.ended
+		restored = p.restored && p.config.SetAside != configs.SetAsideNo
+		wanted = restored || p.config.AofKeepReplacedSeconds > 0
 	})
 	if !wanted {
 		return
 	}
-	if err := w.KeepReplaced(s.keeper.Folder().FS, restored, ended); err != nil {
-		s.log.Warn().Err(err).Msg("Cannot keep the replaced AOF files, so no time before this rewrite can be gone back to")
+	if err := w.KeepReplaced(p.keeper.Folder().FS, restored, ended); err != nil {
+		p.log.Warn().Err(err).Msg("Cannot keep the replaced AOF files, so no time before this rewrite can be gone back to")
 	}
 }
 
-// measurePast updates past.oldest. The caller holds appending.files.
-func (s *Storage) measurePast() {
-	manifest := ""
-	s.Hold(func() {
-		if s.datesWrites() {
-			manifest = path.Join(s.appending.folder, s.config.Appendfilename+".manifest")
-		}
-	})
-	if manifest != "" {
-		oldest := s.past.reach.Oldest(s.fs, manifest)
-		s.Hold(func() { s.past.oldest = oldest })
+// end is called when the AOF is switched off.
+func (p *past) end() {
+	if p.ended.IsZero() {
+		p.ended = time.Now()
 	}
+}
+
+// measure updates p.oldest from the AOF with the given manifest. The caller holds appender.files.
+func (p *past) measure(manifest string) {
+	oldest := p.reach.Oldest(p.fs, manifest)
+	p.Hold(func() { p.oldest = oldest })
 }
 
 // datesWrites reports whether writes go to a complete AOF, with timestamps.
-func (s *Storage) datesWrites() bool { return s.config.AofTimestampEnabled && s.Durable() >= 0 }
+func (a *appender) datesWrites() bool { return a.config.AofTimestampEnabled && a.Durable() >= 0 }
 
 // resumePast is called when CONFIG SET has switched the AOF or its timestamps.
-func (s *Storage) resumePast() {
-	s.past.resumed = time.Now().Unix()
-	s.wakeKeepLog()
+func (a *appender) resumePast() {
+	a.past.resumed = time.Now().Unix()
+	a.wakeKeepLog()
 }
 
 // oldestTime returns the Unix time from which on every second can be recovered, or 0 if none can.
-func (s *Storage) oldestTime() int64 {
-	if !s.datesWrites() {
+func (p *past) oldestTime(datesWrites bool) int64 {
+	if !datesWrites {
 		return 0
 	}
-	return max(cmp.Or(s.past.oldest, s.past.started), s.past.resumed)
+	return max(cmp.Or(p.oldest, p.started), p.resumed)
 }

@@ -17,15 +17,23 @@ import (
 	"valkey/server/engine"
 	"valkey/server/engine/observe"
 	"valkey/server/engine/state"
-	"valkey/server/persist/core"
 	"valkey/server/repl"
 	"valkey/store/rdb"
 )
 
+// replayer is what every load of an AOF needs.
+type replayer struct {
+	*server
+	loader *loader
+	// aof is the server's own AOF, and batch is appender.Locked. A recovery, which reads other files, has neither.
+	aof   *aof.Log
+	batch func(func())
+}
+
 // replay is the state of one load of the AOF. A base in RDB format is loaded like any snapshot, and everything else is
 // executed as commands.
 type replay struct {
-	s *Storage
+	replayer
 	// locked runs a function under the engine lock.
 	locked func(func())
 	// quit aborts the load when it is closed.
@@ -83,108 +91,19 @@ const (
 
 var errTruncated = errors.New("the append-only file is truncated")
 
-// loadLog loads the AOF at startup and opens it for appending. It reports whether an AOF existed.
-func (s *Storage) loadLog(ctx context.Context) (found bool, err error) {
-	a := &s.appending
-	s.Locked(func() {
-		a.folder = s.logFolder()
-		s.step(core.LogFound{})
-	})
-	if err := a.log.Open(); err != nil {
-		s.tellManifestError(err)
-		return false, errors.New("the append-only file cannot be read")
-	}
-	files, filesErr := a.log.Files() // The load may cut the files, and so change their times.
-	r := &replay{s: s, locked: s.Hold, quit: ctx.Done()}
-	if found, err = r.all(); err != nil || ctx.Err() != nil {
-		return found, err
-	}
-	if err := s.restoreCheckpoint(r); err != nil {
-		return found, err
-	}
-	s.Hold(func() {
-		s.concludeLoad(r.authorship)
-		s.noteOrigin(r)
-	})
-	if !found {
-		err = errors.Join(s.keepIgnoredDump(), s.keepIgnoredLog(a.folder, s.config.Appendfilename))
-	} else if err = filesErr; err == nil {
-		err = s.keepNewerDump(ctx, files, r)
-	}
-	if err != nil {
-		return found, err
-	}
-	format := s.baseFormat()
-	if err := a.log.Start(format, s.firstBase(format)); err != nil {
-		s.log.Warn().Err(err).Msg("The append-only file cannot be opened")
-		return found, err
-	}
-	s.noteBase()
-	s.Locked(func() {
-		s.feedLog(true)
-		s.markLog()
-		a.log.Note() // Record the replication position in the AOF at once, so that it applies to everything just loaded.
-	})
-	if !s.config.AofDisableAutoGc {
-		if err := a.log.RemoveHistory(); err != nil {
-			s.log.Warn().Err(err).Msg("Cannot remove replaced AOF files")
-		}
-	}
-	return found, nil
-}
-
-// reloadLog replaces the data by the AOF's content, for DEBUG LOADAOF. The engine lock is held.
-func (s *Storage) reloadLog() error {
-	if err := s.appending.log.Reread(); err != nil {
-		s.tellManifestError(err)
-		return err
-	}
-	next := successor{evidence: ownFiles, lineage: unrelated}
-	if s.Durable() >= 0 { // The AOF is on and has its base, so it holds the current data.
-		next.lineage = descends
-	}
-	consent, err := s.mayDiscard(next)
-	if err != nil {
-		return err
-	}
-	s.appending.reloads = true
-	s.routeEffects()
-	consent.flush(false)
-	_, err = (&replay{s: s, locked: s.alreadyLocked}).all()
-	s.loader.checkStream()
-	s.engine.Keyspace.SetDirty(0)
-	s.appending.reloads = false
-	s.routeEffects()
-	return err
-}
-
-func (s *Storage) tellManifestError(err error) {
-	bad, ok := errors.AsType[*aof.ManifestError](err)
-	if !ok {
-		s.log.Warn().Err(err).Msg("The append-only file cannot be read")
-		return
-	}
-	text := "The AOF manifest is invalid: "
-	if bad.Text != "" {
-		text += fmt.Sprintf("At line %d, '%s': ", bad.Line, bad.Text)
-	}
-	s.log.Warn().Msg(text + bad.Reason)
-}
-
 // all loads every part of the AOF in order, and reports whether there are any.
 func (r *replay) all() (found bool, err error) {
-	s := r.s
-	parts, err := s.appending.log.Parts()
+	parts, err := r.aof.Parts()
 	if err != nil {
 		name := ""
 		if e, ok := errors.AsType[*fs.PathError](err); ok {
 			name = filepath.Base(e.Path)
 		}
 		// Matched by Valkey's tests: the file's name, then the system's error.
-		s.log.Warn().Msgf("Cannot find the size of %s in the AOF: %s", name, configs.Strerror(err))
+		r.log.Warn().Msgf("Cannot find the size of %s in the AOF: %s", name, configs.Strerror(err))
 		return true, err
 	}
-	r.authorship = newAuthorship(s.config, func(summing bool) aof.Authors { return s.findAuthors(parts, summing) })
+	r.authorship = newAuthorship(r.config, func(summing bool) aof.Authors { return r.findAuthors(parts, summing) })
 	total := int64(0)
 	for _, p := range parts {
 		total += p.Size
@@ -194,23 +113,22 @@ func (r *replay) all() (found bool, err error) {
 	}
 	wasLoading := false
 	r.locked(func() {
-		wasLoading = s.engine.States.Any(state.Loading)
-		s.loader.beginLoading(total, false)
-		s.announce(observe.LogLoadBegins, nil)
+		wasLoading = r.engine.States.Any(state.Loading)
+		r.loader.beginLoading(total, false)
+		r.announce(observe.LogLoadBegins, nil)
 	})
 	defer r.locked(func() {
 		if !wasLoading {
-			s.loader.endLoading()
+			r.loader.endLoading()
 		}
-		s.announce(observe.LoadEnded, err)
+		r.announce(observe.LoadEnded, err)
 	})
 	return true, r.unambiguously((*replay).parts)
 }
 
 // parts replays the files of the AOF once.
 func (r *replay) parts() error {
-	s := r.s
-	parts, err := s.appending.log.Parts() // An earlier replay may have cut off a torn end.
+	parts, err := r.aof.Parts() // An earlier replay may have cut off a torn end.
 	if err != nil {
 		return err
 	}
@@ -226,10 +144,10 @@ func (r *replay) parts() error {
 			kind, baseBytes = "base", p.Size
 		} else if r.notedBase != 0 && r.notedBase != baseBytes {
 			r.damaged = true
-			s.log.Warn().Int64("bytes", baseBytes).Int64("expected_bytes", r.notedBase).Msg("The AOF's base has changed " +
+			r.log.Warn().Int64("bytes", baseBytes).Int64("expected_bytes", r.notedBase).Msg("The AOF's base has changed " +
 				"its size, so it is damaged or was edited. It is loaded as it is; BGREWRITEAOF accepts that")
 		}
-		s.log.Info().Str("file", p.Name).Int64("took_ms", time.Since(start).Milliseconds()).
+		r.log.Info().Str("file", p.Name).Int64("took_ms", time.Since(start).Milliseconds()).
 			Msg("DB loaded from " + kind + " file")
 		r.before += p.Size
 	}
@@ -238,10 +156,9 @@ func (r *replay) parts() error {
 
 // part loads one file of the AOF. Only the last file may end in an incomplete write.
 func (r *replay) part(p aof.Sized, last bool) error {
-	s := r.s
-	f, err := s.fs.Open(s.appending.log.Path(p.Part))
+	f, err := r.fs.Open(r.aof.Path(p.Part))
 	if err != nil {
-		s.log.Warn().Err(err).Msg("Cannot open an AOF file")
+		r.log.Warn().Err(err).Msg("Cannot open an AOF file")
 		return err
 	}
 	defer func() { _ = f.Close() }() // The file was only read.
@@ -250,7 +167,7 @@ func (r *replay) part(p aof.Sized, last bool) error {
 
 // content loads the AOF file p, which is open as f. Only the last file may end in an incomplete write.
 func (r *replay) content(f vfs.File, p aof.Sized, last bool) error {
-	s, before := r.s, r.checkpoint
+	before := r.checkpoint
 	r.checkpoint = checkpoint{part: p.Part}
 	offset, err := r.preamble(f, p)
 	if err != nil {
@@ -258,7 +175,7 @@ func (r *replay) content(f vfs.File, p aof.Sized, last bool) error {
 	}
 	in, err := aof.NewPartReader(f, offset, p.Size)
 	if err != nil {
-		s.log.Warn().Err(err).Msg("Cannot read an AOF file")
+		r.log.Warn().Err(err).Msg("Cannot read an AOF file")
 		return err
 	}
 	valid, err := r.commands(p, in, offset)
@@ -266,7 +183,7 @@ func (r *replay) content(f vfs.File, p aof.Sized, last bool) error {
 	r.notedBase = in.BaseBytes()
 	if m := in.Mismatch(); m != nil {
 		r.damaged = true
-		s.log.Warn().Str("file", p.Name).Int64("from", m.From).Int64("to", m.To).
+		r.log.Warn().Str("file", p.Name).Int64("from", m.From).Int64("to", m.To).
 			Msg("The AOF fails its checksum, so it is damaged or was edited. It is loaded as it is; BGREWRITEAOF accepts that")
 	}
 	if valid == 0 && before.Set != "" && before.at == before.end {
@@ -279,7 +196,7 @@ func (r *replay) content(f vfs.File, p aof.Sized, last bool) error {
 		return nil
 	case errors.Is(err, aof.ErrTruncated):
 		if zeros := in.Zeros(); zeros > 0 {
-			s.log.Warn().Str("file", p.Name).Int64("bytes", zeros).
+			r.log.Warn().Str("file", p.Name).Int64("bytes", zeros).
 				Msg("The AOF ends in zeros, which a power cut can leave in place of the last write")
 		}
 		losesWrites := !in.Holed() && r.losesWrites(p.Part, valid)
@@ -289,11 +206,11 @@ func (r *replay) content(f vfs.File, p aof.Sized, last bool) error {
 		return r.cutShort(p.Part)
 	case isBad:
 		// Matched by Valkey's tests: "Bad file format reading the append only file".
-		s.log.Warn().Str("file", p.Name).Int64("offset", bad.Offset).Str("reason", bad.Reason).
+		r.log.Warn().Str("file", p.Name).Int64("offset", bad.Offset).Str("reason", bad.Reason).
 			Msg("Bad file format reading the append only file. Copy the folder, then run valkey-check-aof --fix on its manifest")
 	case errors.Is(err, context.Canceled):
 	default:
-		s.log.Warn().Err(err).Str("file", p.Name).Msg("Cannot read a file of the AOF")
+		r.log.Warn().Err(err).Str("file", p.Name).Msg("Cannot read a file of the AOF")
 	}
 	return err
 }
@@ -301,7 +218,6 @@ func (r *replay) content(f vfs.File, p aof.Sized, last bool) error {
 // preamble loads the RDB snapshot at the start of a part, and returns the offset at which it ends, or 0 if there is
 // none.
 func (r *replay) preamble(f vfs.File, p aof.Sized) (offset int64, err error) {
-	s := r.s
 	head := make([]byte, len("VALKEY"))
 	n, err := f.ReadAt(head, 0)
 	if n < len(head) || !rdb.IsSnapshot(head) {
@@ -310,30 +226,30 @@ func (r *replay) preamble(f vfs.File, p aof.Sized) (offset int64, err error) {
 		}
 		return 0, nil
 	}
-	old := p.Name == s.config.Appendfilename
+	old := p.Name == r.config.Appendfilename
 	if old {
-		s.log.Info().Msg("Loading the snapshot at the start of the AOF")
+		r.log.Info().Msg("Loading the snapshot at the start of the AOF")
 	} else {
-		s.log.Info().Msg("Loading the AOF's base snapshot")
+		r.log.Info().Msg("Loading the AOF's base snapshot")
 	}
-	how := load{into: s.store, locked: r.locked, quit: r.quit, before: r.before, keepExpired: true, runs: true}
-	o := s.loader.loadOptions(io.NewSectionReader(f, 0, p.Size), p.Size, how)
+	how := load{into: r.store, locked: r.locked, quit: r.quit, before: r.before, keepExpired: true, runs: true}
+	o := r.loader.loadOptions(io.NewSectionReader(f, 0, p.Size), p.Size, how)
 	if r.sieve != nil {
 		o.Only, o.Run = r.sieve.keys.has, nil // A command between the keys may need any of them.
 	}
-	loaded, err := s.loader.loadStream(o)
+	loaded, err := r.loader.loadStream(o)
 	if err != nil {
-		s.log.Warn().Str("file", p.Name).Msg("Cannot load the AOF: its base snapshot is unreadable")
+		r.log.Warn().Str("file", p.Name).Msg("Cannot load the AOF: its base snapshot is unreadable")
 		return 0, err
 	}
-	r.locked(func() { err = s.loader.replaceRest(loaded) })
+	r.locked(func() { err = r.loader.replaceRest(loaded) })
 	if err != nil {
 		return 0, err
 	}
 	r.authorship.base = writerOf(loaded.Aux)
 	r.earlier = earlierOf(loaded.Aux)
 	if old {
-		s.log.Info().Msg("Replaying the commands after the snapshot")
+		r.log.Info().Msg("Replaying the commands after the snapshot")
 	}
 	return loaded.Bytes, nil
 }
@@ -358,10 +274,10 @@ func (r *replay) commands(p aof.Sized, in *aof.PartReader, offset int64) (valid 
 		}
 	}()
 	r.locked(func() {
-		r.client = r.s.engine.NewReplayClient() // This reads the engine's clock, and so needs the lock.
-		r.s.engine.Authorship = r.authorship
+		r.client = r.engine.NewReplayClient() // This reads the engine's clock, and so needs the lock.
+		r.engine.Authorship = r.authorship
 	})
-	defer r.locked(func() { r.s.engine.Authorship = nil })
+	defer r.locked(func() { r.engine.Authorship = nil })
 	valid = offset
 	beforeMulti := offset
 	for {
@@ -381,9 +297,9 @@ func (r *replay) commands(p aof.Sized, in *aof.PartReader, offset int64) (valid 
 			r.locked(func() {
 				// Announce the progress before running the commands, since the last of them may be a slow script that is still
 				// running afterwards.
-				r.s.announce(observe.CommandsProgress, nil)
+				r.announce(observe.CommandsProgress, nil)
 				if n, err = r.run(cmds, at, &valid, &beforeMulti); err == nil {
-					r.s.loader.bytes = r.before + valid
+					r.loader.bytes = r.before + valid
 				}
 			})
 			if errors.Is(err, context.Canceled) {
@@ -402,7 +318,7 @@ func (r *replay) commands(p aof.Sized, in *aof.PartReader, offset int64) (valid 
 		}
 		ended := errors.Is(d.err, io.EOF)
 		if r.client.Multi != nil && (ended || errors.Is(d.err, aof.ErrTruncated)) {
-			r.s.log.Warn().Str("file", p.Name).Msg("The AOF ends inside a transaction, which is left out")
+			r.log.Warn().Str("file", p.Name).Msg("The AOF ends inside a transaction, which is left out")
 			return beforeMulti, aof.ErrTruncated
 		}
 		if ended {
@@ -453,7 +369,7 @@ func (r *replay) pass(index int, valid *int64) {
 // run executes cmds. It stops early after a slow script that is still running when Replay returns. first is the index
 // of cmds[0] in its batch. n is how many commands have run, not counting one that failed. The engine lock is held.
 func (r *replay) run(cmds []aof.Command, first int, valid, beforeMulti *int64) (n int, err error) {
-	e := r.s.engine
+	e := r.engine
 	select {
 	case <-r.quit: // A shutdown may have ended the wait for a slow script, so check before running more.
 		return 0, context.Canceled
@@ -488,9 +404,8 @@ func (r *replay) run(cmds []aof.Command, first int, valid, beforeMulti *int64) (
 // truncated cuts an AOF file that ends in an incomplete write back to its first valid bytes. It fails unless
 // aof-load-truncated is on and the file is the last one.
 func (r *replay) truncated(p aof.Sized, valid int64, last bool) error {
-	s := r.s
-	log := s.log.With().Str("file", p.Name).Int64("offset", valid).Logger()
-	if !s.config.AofLoadTruncated {
+	log := r.log.With().Str("file", p.Name).Int64("offset", valid).Logger()
+	if !r.config.AofLoadTruncated {
 		// Matched by Valkey's tests: "Unexpected end of file reading the append only file".
 		log.Warn().Msg("Unexpected end of file reading the append only file, whose last whole command ends at this " +
 			"offset. To start without the rest, set aof-load-truncated yes, or copy the folder and run valkey-check-aof " +
@@ -504,7 +419,7 @@ func (r *replay) truncated(p aof.Sized, valid int64, last bool) error {
 	log.Warn().Msg("The AOF has a torn end, as after a crash during a write")
 	r.torn = true
 	log.Warn().Msg("Cutting the AOF back to its last whole command")
-	if err := s.appending.log.Truncate(p.Part, valid, r.cutWarrant(p.Part, valid)); err != nil {
+	if err := r.aof.Truncate(p.Part, valid, r.cutWarrant(p.Part, valid)); err != nil {
 		log.Warn().Err(err).Msg("Cannot cut off the torn end of the AOF")
 		return err
 	}

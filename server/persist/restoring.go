@@ -19,7 +19,8 @@ import (
 // -LOADING meanwhile.
 func (s *Storage) LoadAtStart(ctx context.Context) error {
 	start := time.Now()
-	s.findSetAside()
+	links := linkParter{s.server, &s.Jobs}
+	s.preserver.findSetAside()
 	if s.config.Appendonly {
 		found, err := s.loadLog(ctx)
 		if err == nil && found {
@@ -29,7 +30,7 @@ func (s *Storage) LoadAtStart(ctx context.Context) error {
 			s.warnOfIgnoredDump()
 		}
 		if err == nil && ctx.Err() == nil {
-			s.partLinks(found)
+			links.partLinks(found)
 		}
 		return err
 	}
@@ -52,10 +53,10 @@ func (s *Storage) LoadAtStart(ctx context.Context) error {
 		// Matched by tools/bench, which reads this line from every server that it compares.
 		s.log.Info().Msgf("DB loaded from disk: %.3f seconds", time.Since(start).Seconds())
 	}
-	s.partLinks(false)
+	links.partLinks(false)
 	s.Locked(func() {
 		err = s.loader.replaceRest(loaded)
-		s.restoreHistory(loaded.Aux)
+		s.loader.restoreHistory(loaded.Aux)
 		s.loader.adviseOfSnapshot()
 		if found && !s.history.Active() {
 			saved, _ := strconv.ParseInt(loaded.Aux["ctime"], 10, 64) // A file without a save time counts as very old.

@@ -26,24 +26,22 @@ type rewriteRequest struct {
 
 // startRewrite requests an AOF rewrite from the goroutine that runs KeepLog. first is true if the rewrite turns the AOF
 // on.
-func (s *Storage) startRewrite(first bool) {
-	a := &s.appending
-	a.request = rewriteRequest{format: s.baseFormat(), starts: first}
+func (a *appender) startRewrite(first bool) {
+	a.request = rewriteRequest{format: a.baseFormat(), starts: first}
 	a.rewrites++
-	a.startedAt = s.engine.Now()
-	s.wakeKeepLog()
+	a.startedAt = a.engine.Now()
+	a.wakeKeepLog()
 }
 
-func (s *Storage) baseFormat() string {
-	if s.config.AofUseRdbPreamble {
+func (a *appender) baseFormat() string {
+	if a.config.AofUseRdbPreamble {
 		return aof.FormatRDB
 	}
 	return aof.FormatCommands
 }
 
 // abortRewrite cancels the rewrite that is running or about to start.
-func (s *Storage) abortRewrite() {
-	a := &s.appending
+func (a *appender) abortRewrite() {
 	a.request.ended = errLogOff
 	if a.job != nil {
 		a.job.Abort(errLogOff)
@@ -51,98 +49,96 @@ func (s *Storage) abortRewrite() {
 }
 
 // rewrite runs the requested AOF rewrite on the KeepLog goroutine, and blocks until it is over.
-func (s *Storage) rewrite(ctx context.Context) {
-	a := &s.appending
+func (a *appender) rewrite(ctx context.Context) {
 	var result snapshot.Result
-	err := s.moveLog()
+	err := a.moveLog()
 	if err == nil {
 		var request rewriteRequest
-		s.Hold(func() { request = a.request })
-		result, err = s.tryRewrite(ctx, request)
+		a.Hold(func() { request = a.request })
+		result, err = a.tryRewrite(ctx, request)
 	}
-	s.Locked(func() { s.rewritten(result, err) })
+	a.Locked(func() { a.rewritten(result, err) })
 }
 
 // moveLog runs before a rewrite, and moves the AOF to the configured directory if it is not there. A manifest names
 // files in one directory only, so the AOF starts over as if it had just been turned on. If the new directory is
 // unusable, the AOF stays as it is. An AOF that was off at startup has no directory yet, and reads its manifest here
-// for the first time. The caller holds appending.files.
-func (s *Storage) moveLog() (err error) {
-	a := &s.appending
+// for the first time. The caller holds appender.files.
+func (a *appender) moveLog() (err error) {
 	folder := ""
 	name := ""
-	s.Hold(func() { folder, name = s.logFolder(), s.config.Appendfilename })
+	a.Hold(func() { folder, name = a.logFolder(), a.config.Appendfilename })
 	if folder == a.folder {
 		return nil
 	}
-	if err = aof.Probe(s.fs, folder, name); err != nil {
+	if err = aof.Probe(a.fs, folder, name); err != nil {
 		return err
 	}
-	if err = s.keepIgnoredLog(folder, name); err != nil {
+	if err = a.preserver.keepIgnoredLog(folder, name); err != nil {
 		return err
 	}
-	s.Locked(func() {
+	a.Locked(func() {
 		if err = a.request.ended; err == nil && a.fed {
-			s.log.Info().Str("from", a.folder).Str("to", folder).
+			a.log.Info().Str("from", a.folder).Str("to", folder).
 				Msg("The AOF moves to another folder: it holds the data again when the rewrite is done")
 			a.request.starts = true
-			s.leaveFiles()
-			s.step(core.LogMoves{})
+			a.leaveFiles()
+			a.step(core.LogMoves{})
 		}
 	})
 	if err != nil {
 		return err
 	}
-	s.closeStopped()
-	s.Hold(func() {
-		if err = a.log.Move(folder); err == nil {
+	a.closeStopped()
+	a.Hold(func() {
+		if err = a.aof.Move(folder); err == nil {
 			a.folder = folder
 		}
 	})
 	return err
 }
 
-func (s *Storage) tryRewrite(ctx context.Context, request rewriteRequest) (r snapshot.Result, err error) {
-	w, err := s.appending.log.Begin(request.format, request.starts)
+func (a *appender) tryRewrite(ctx context.Context, request rewriteRequest) (r snapshot.Result, err error) {
+	w, err := a.aof.Begin(request.format, request.starts)
 	if err != nil {
 		return r, err
 	}
 	ended := make(chan snapshot.Result, 1)
-	s.Locked(func() { err = s.snapshotForLog(ctx, w, request, ended) })
+	a.Locked(func() { err = a.snapshotForLog(ctx, w, request, ended) })
 	if err == nil {
 		r = <-ended
 		err = r.Err
 	}
 	if err == nil {
-		s.log.Info().Msg("AOF rewrite: the new base file is written")
+		a.log.Info().Msg("AOF rewrite: the new base file is written")
 	}
-	return r, s.finishRewrite(w, request, err)
+	return r, a.finishRewrite(w, request, err)
 }
 
 // finishRewrite replaces the AOF's old files by the new ones. It aborts w instead if err is not nil or the rewrite was
 // cancelled.
-func (s *Storage) finishRewrite(w *aof.Rewrite, request rewriteRequest, err error) error {
+func (a *appender) finishRewrite(w *aof.Rewrite, request rewriteRequest, err error) error {
 	keep := false
-	s.Hold(func() {
-		keep = s.config.AofDisableAutoGc
-		err = cmp.Or(err, s.appending.request.ended)
+	a.Hold(func() {
+		keep = a.config.AofDisableAutoGc
+		err = cmp.Or(err, a.request.ended)
 	})
 	if err == nil {
-		s.keepReplaced(w)
+		a.past.keepReplaced(w)
 		err = w.Finish(keep)
 	}
 	if err == nil {
-		s.Hold(func() {
-			if !s.appending.stops { // Otherwise these facts are about the new files, which have been left meanwhile.
-				s.past.restored, s.past.ended = false, time.Time{}
+		a.Hold(func() {
+			if !a.stops { // Otherwise these facts are about the new files, which have been left meanwhile.
+				a.past.restored, a.past.ended = false, time.Time{}
 			}
 		})
-		s.noteBase()
-		s.wakeKeepLog()
+		a.noteBase()
+		a.wakeKeepLog()
 		return nil
 	}
 	if request.starts {
-		s.Hold(func() { s.feedLog(false) })
+		a.Hold(func() { a.feedLog(false) })
 	}
 	w.Abort()
 	return err
@@ -150,27 +146,26 @@ func (s *Storage) finishRewrite(w *aof.Rewrite, request rewriteRequest, err erro
 
 // snapshotForLog starts the rewrite's snapshot and switches the AOF to its new increment in the same instant. The
 // snapshot gets all earlier writes, and the increment all later ones. The engine lock is held.
-func (s *Storage) snapshotForLog(ctx context.Context, w *aof.Rewrite, request rewriteRequest,
+func (a *appender) snapshotForLog(ctx context.Context, w *aof.Rewrite, request rewriteRequest,
 	ended chan<- snapshot.Result,
 ) error {
-	a := &s.appending
 	switch {
 	case a.request.ended != nil:
 		return a.request.ended
 	case ctx.Err() != nil:
 		return ErrUnwanted
 	}
-	o := s.baseOptions(w.BaseName(), request.format)
-	job, err := s.Jobs.Start(Rewrite, o, func(r snapshot.Result) { ended <- r })
+	o := a.baseOptions(w.BaseName(), request.format)
+	job, err := a.Jobs.Start(Rewrite, o, func(r snapshot.Result) { ended <- r })
 	if err != nil {
 		return err
 	}
 	a.job = job
-	w.Switch(s.position())
+	w.Switch(a.position())
 	if request.starts {
-		s.feedLog(true)
+		a.feedLog(true)
 	}
-	s.announce(observe.BackgroundBase, nil)
+	a.announce(observe.BackgroundBase, nil)
 	return nil
 }
 
@@ -178,66 +173,65 @@ func (s *Storage) snapshotForLog(ctx context.Context, w *aof.Rewrite, request re
 // The callback take makes the snapshot the server's data, and the AOF starts before the engine lock is released again.
 // take is called exactly once even if the AOF fails, and its error is returned. If quit is closed, the AOF is left
 // alone.
-func (s *Storage) adoptWithLog(file string, quit <-chan struct{}, take func() error) (err error) {
-	a := &s.appending
+func (a *appender) adoptWithLog(file string, quit <-chan struct{}, take func() error) (err error) {
 	a.files.Lock() // Stopping the AOF has aborted any rewrite that holds this lock, so the wait is short.
 	defer a.files.Unlock()
 	select {
 	case <-quit:
-		s.Locked(func() { err = take() })
+		a.Locked(func() { err = take() })
 		return err
 	default:
 	}
-	s.closeStopped()
+	a.closeStopped()
 	request := rewriteRequest{format: aof.FormatRDB, starts: true}
-	s.Hold(func() {
+	a.Hold(func() {
 		a.request = request
-		s.step(core.LogAdopts{})
+		a.step(core.LogAdopts{})
 	})
 	var w *aof.Rewrite
-	logErr := s.moveLog()
+	logErr := a.moveLog()
 	if logErr == nil {
-		w, logErr = a.log.Begin(request.format, request.starts)
+		w, logErr = a.aof.Begin(request.format, request.starts)
 	}
 	if logErr == nil {
 		logErr = w.AddBase(file)
 	}
-	s.Locked(func() {
+	a.Locked(func() {
 		if err = take(); err != nil {
 			logErr = fmt.Errorf("the copy is not taken: %w: %w", err, ErrUnwanted)
 		}
 		if logErr = cmp.Or(logErr, a.request.ended); logErr == nil {
-			w.Switch(s.position())
-			s.feedLog(true)
+			w.Switch(a.position())
+			a.feedLog(true)
 			// Matched by Valkey's tests: the whole text.
-			s.log.Info().Str("file", w.BaseName()).Msg("Reused RDB file from primary sync as AOF base file")
+			a.log.Info().Str("file", w.BaseName()).Msg("Reused RDB file from primary sync as AOF base file")
 		}
 	})
 	if w != nil {
-		logErr = s.finishRewrite(w, request, logErr)
+		logErr = a.finishRewrite(w, request, logErr)
 	}
-	s.Locked(func() { s.rewriteEnded(logErr) })
+	a.Locked(func() { a.rewriteEnded(logErr) })
 	return err
 }
 
 // baseOptions returns the options for a snapshot that becomes the AOF's base file of the given name and format.
-func (s *Storage) baseOptions(name, format string) snapshot.Options {
-	folder := s.appending.folder
+func (a *appender) baseOptions(name, format string) snapshot.Options {
+	folder := a.folder
 	f := &snapshot.File{
-		FS: s.fs, Temp: filepath.Join(folder, s.appending.log.TempBase()), Warrant: s.appending.log.Unlisted,
-		Name: filepath.Join(folder, name), Incremental: s.config.AofRewriteIncrementalFsync,
+		FS: a.fs, Temp: filepath.Join(folder, a.aof.TempBase()), Warrant: a.aof.Unlisted,
+		Name: filepath.Join(folder, name), Incremental: a.config.AofRewriteIncrementalFsync,
 	}
 	if format == aof.FormatRDB {
-		o := s.Jobs.Options(f, rdb.V80, true)
-		o.CompressWith(s.FileCodec())
+		o := a.Jobs.Options(f, rdb.V80, true)
+		o.CompressWith(a.FileCodec())
 		return o
 	}
 	stamp := int64(0)
-	if s.config.AofTimestampEnabled {
+	if a.config.AofTimestampEnabled {
 		stamp = clock.WallNow().Seconds()
 	}
-	through := aof.NewTranslator(f, s.store.Kinds(), stamp, s.fs, s.Jobs.tempFile("spill"))
-	o := s.Jobs.Options(translated{f, through}, rdb.V80, true)
+	through := aof.NewTranslator(f, a.store.Kinds(), stamp, a.fs, a.Jobs.tempFile("spill"))
+	o := a.Jobs.Options(translated{f, through}, rdb.V80, true)
 	o.Compress = false
 	o.Checksum = false
 	o.Rewrites = true
@@ -254,37 +248,36 @@ func (t translated) Write(p []byte) (int, error) { return t.through.Write(p) }
 func (t translated) Finish(err error) error      { return t.File.Finish(t.through.Finish(err)) }
 
 // rewritten records a finished rewrite's statistics for INFO, and then calls rewriteEnded.
-func (s *Storage) rewritten(r snapshot.Result, err error) {
-	a := &s.appending
-	a.lastTook = s.engine.Now().SecondsSince(a.startedAt)
+func (a *appender) rewritten(r snapshot.Result, err error) {
+	a.lastTook = a.engine.Now().SecondsSince(a.startedAt)
 	a.lastOld = r.OldBytes
 	if err == nil {
-		s.log.Info().Int("keys", r.Keys).Int64("bytes", r.Bytes).Int64("longest_stall_us", r.LongestStall.Microseconds()).
+		a.log.Info().Int("keys", r.Keys).Int64("bytes", r.Bytes).Int64("longest_stall_us", r.LongestStall.Microseconds()).
 			Msg("AOF rewrite complete")
 	}
-	s.rewriteEnded(err)
+	a.rewriteEnded(err)
 }
 
 // rewriteEnded logs a failed or cancelled rewrite, and reports the outcome to the schedule.
-func (s *Storage) rewriteEnded(err error) {
+func (a *appender) rewriteEnded(err error) {
 	outcome := outcomeOf(err)
 	switch outcome {
 	case core.Succeeded:
 	case core.Unwanted:
-		s.log.Warn().Msg("Background AOF rewrite was cancelled")
+		a.log.Warn().Msg("Background AOF rewrite was cancelled")
 	case core.Failed:
-		s.log.Warn().Err(err).Msg("AOF rewrite failed")
+		a.log.Warn().Err(err).Msg("AOF rewrite failed")
 	}
-	s.appending.job = nil
-	s.step(core.RewriteEnded{Outcome: outcome})
+	a.job = nil
+	a.step(core.RewriteEnded{Outcome: outcome})
 }
 
 // firstBase returns the callback with which aof.Log.Start saves a base if the server starts without an AOF.
-func (s *Storage) firstBase(format string) func(folder, name string) error {
+func (a *appender) firstBase(format string) func(folder, name string) error {
 	return func(_, name string) (err error) {
-		s.Locked(func() {
-			s.announce(observe.BaseBegins, nil)
-			err = s.snapshotNow(s.baseOptions(name, format))
+		a.Locked(func() {
+			a.announce(observe.BaseBegins, nil)
+			err = a.Jobs.snapshotNow(a.baseOptions(name, format))
 		})
 		return err
 	}

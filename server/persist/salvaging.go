@@ -26,16 +26,15 @@ type Salvaged struct {
 // Salvage is like Recover, but loads whatever is readable from logs that may be damaged, each on top of the previous
 // ones. An RDB file counts as a log with only a base. Each part's commands are read into memory at once. partial marks
 // the dump as no whole data set.
-func (s *Storage) Salvage(logs [][]aof.Extent, dump string, partial bool) (got Salvaged, err error) {
-	s.recovers = true
-	s.config.Rdbchecksum = false // One flipped bit must not cost a whole snapshot.
+func (c *Recoverer) Salvage(logs [][]aof.Extent, dump string, partial bool) (got Salvaged, err error) {
+	c.config.Rdbchecksum = false // One flipped bit must not cost a whole snapshot.
 	var written map[dbKey]bool
 	if partial {
 		written = map[dbKey]bool{}
 	}
 	for n, parts := range logs {
-		v := &salvage{replay: replay{s: s, locked: s.Hold}, got: &got, written: written}
-		v.authorship = newAuthorship(s.config, func(summing bool) aof.Authors { return aof.FindAuthors(parts, summing) })
+		v := &salvage{replay: replay{replayer: c.replayer, locked: c.Hold}, got: &got, written: written}
+		v.authorship = newAuthorship(c.config, func(summing bool) aof.Authors { return aof.FindAuthors(parts, summing) })
 		for i, p := range parts {
 			v.authorship.part = i
 			if err := v.part(p, n == 0); err != nil {
@@ -43,32 +42,32 @@ func (s *Storage) Salvage(logs [][]aof.Extent, dump string, partial bool) (got S
 			}
 		}
 	}
-	s.config.Rdbchecksum = true
-	s.Hold(func() {
-		got.FailedCommands += int64(s.engine.Stats.UnexpectedErrors)
+	c.config.Rdbchecksum = true
+	c.Hold(func() {
+		got.FailedCommands += int64(c.engine.Stats.UnexpectedErrors)
 		// Damage may have swallowed the end of an import. Keys that only the slot map hides stay too, as they may be the
 		// last copy of acknowledged writes.
 		unserved := 0
 		if !partial && got.SkippedBytes == 0 && got.FailedCommands == 0 {
-			unserved = s.leaveOut(routing.RecoveryOf(&s.engine.Parts).Arriving())
+			unserved = c.leaveOut(routing.RecoveryOf(&c.engine.Parts).Arriving())
 		}
-		got.Recovered = s.count()
+		got.Recovered = c.count()
 		got.Unserved = unserved
-		o := s.recoveredOptions(dump)
+		o := c.recoveredOptions(dump)
 		if partial {
-			o.Aux = append(o.Aux, s.partialAux(written)...)
+			o.Aux = append(o.Aux, c.partialAux(written)...)
 		}
-		err = s.snapshotNow(o)
+		err = c.jobs.snapshotNow(o)
 	})
 	return got, err
 }
 
 // partialAux returns the aux fields of a dump that has only the written keys.
-func (s *Storage) partialAux(written map[dbKey]bool) []snapshot.Aux {
+func (c *Recoverer) partialAux(written map[dbKey]bool) []snapshot.Aux {
 	aux := []snapshot.Aux{{Name: rdb.AuxPartial, Value: "1"}}
 	for key := range written {
 		name := []byte(key.name)
-		if s.known(key.db) == key.db && !s.store.DB(key.db).Find(name, s.store.Hash(name)).Exists() {
+		if c.known(key.db) == key.db && !c.store.DB(key.db).Find(name, c.store.Hash(name)).Exists() {
 			aux = append(aux, snapshot.Aux{Name: rdb.AuxDeleted, Value: fmt.Sprintf("%d %s", key.db, name)})
 		}
 	}
@@ -93,7 +92,7 @@ func (v *salvage) part(p aof.Extent, mayHaveSnapshot bool) error {
 	case Lacking(err) == "modules", Lacking(err) == "memory":
 		return err
 	case err != nil: // The keys that were loaded before the damage are kept.
-		v.got.SkippedBytes += max(p.Size-v.s.loader.bytes, 1)
+		v.got.SkippedBytes += max(p.Size-v.loader.bytes, 1)
 		return nil
 	}
 	content := make([]byte, p.Size-offset)
@@ -101,17 +100,17 @@ func (v *salvage) part(p aof.Extent, mayHaveSnapshot bool) error {
 		return err
 	}
 	if v.written != nil {
-		for c := range v.s.commandsOf(content) {
+		for c := range v.commandsOf(content) {
 			for _, key := range c.written {
 				v.written[key] = true
 			}
 		}
 	}
-	v.s.Hold(func() {
-		v.client = v.s.engine.NewReplayClient()
-		v.s.engine.Authorship = v.authorship
+	v.Hold(func() {
+		v.client = v.engine.NewReplayClient()
+		v.engine.Authorship = v.authorship
 		v.commands(content, offset)
-		v.s.engine.Authorship = nil
+		v.engine.Authorship = nil
 	})
 	return nil
 }
@@ -143,7 +142,7 @@ func (v *salvage) commands(content []byte, offset int64) {
 }
 
 func (v *salvage) command(c aof.Salvaged, offset int64) {
-	e := v.s.engine
+	e := v.engine
 	window := []engine.Prepared{{Client: v.client, Argv: c.Argv}}
 	e.Prepare(window)
 	v.authorship.start = offset + int64(c.Start)

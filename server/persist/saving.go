@@ -3,7 +3,6 @@ package persist
 import (
 	"fmt"
 	"os"
-	"time"
 
 	"valkey/frontend/shell"
 	"valkey/internal/clock"
@@ -16,9 +15,12 @@ import (
 	"valkey/store/rdb"
 )
 
-// saving holds INFO's statistics on RDB saves, and the time of the next check for a due save. The engine lock guards
-// it.
-type saving struct {
+// saver saves the RDB file, and keeps INFO's statistics on that. The engine lock guards it.
+type saver struct {
+	*scheduler
+	// aux returns the fields that tie a new file to the AOF.
+	aux func() []snapshot.Aux
+
 	startedAt clock.Instant
 	// lastTook is the duration of the last background save in seconds, or -1 if there was none.
 	lastTook int64
@@ -31,38 +33,28 @@ type saving struct {
 }
 
 // foregroundFile returns the temporary path for SAVE. A fixed name is enough, since only one SAVE runs at a time.
-func (s *Storage) foregroundFile() string {
+func (s *saver) foregroundFile() string {
 	return shell.PathInDir(s.config, fmt.Sprintf("temp-%d.rdb", os.Getpid()))
 }
 
 // fileOptions returns the options for a snapshot that is written to temp and then renamed over the RDB file.
-func (s *Storage) fileOptions(temp string, codec envelope.Codec) snapshot.Options {
+func (s *saver) fileOptions(temp string, codec envelope.Codec) snapshot.Options {
 	f := &snapshot.File{
-		FS: s.fs, Temp: temp, Name: s.DataFile(), Warrant: s.dumpWarrant(temp),
+		FS: s.fs, Temp: temp, Name: s.DataFile(), Warrant: s.preserver.dumpWarrant(temp),
 		Incremental: s.config.RdbSaveIncrementalFsync,
 	}
 	o := s.Jobs.Options(f, rdb.V80, false)
-	o.Aux = append(o.Aux, s.loggedAux()...)
+	o.Aux = append(o.Aux, s.aux()...)
 	o.CompressWith(codec)
 	return o
 }
 
-// snapshotNow makes a whole snapshot without releasing the engine lock.
-func (s *Storage) snapshotNow(o snapshot.Options) error {
-	job, err := snapshot.Start(o)
-	if err == nil {
-		err = job.Drain().Err
-	}
-	s.announce(observe.SnapshotEnded, err)
-	return err
-}
-
 // SaveNow saves the RDB file synchronously, blocking all clients. If a background save is running, the caller must have
 // aborted it.
-func (s *Storage) SaveNow() error {
-	s.saving.saves++
+func (s *saver) SaveNow() error {
+	s.saves++
 	s.announce(observe.SaveBegins, nil)
-	if err := s.snapshotNow(s.fileOptions(s.foregroundFile(), s.FileCodec())); err != nil {
+	if err := s.Jobs.snapshotNow(s.fileOptions(s.foregroundFile(), s.FileCodec())); err != nil {
 		s.log.Warn().Err(err).Msg("Error saving the DB")
 		return err
 	}
@@ -72,29 +64,29 @@ func (s *Storage) SaveNow() error {
 }
 
 // SaveTo saves the data atomically to a file that a module has named, blocking all clients.
-func (s *Storage) SaveTo(name string) error {
+func (s *saver) SaveTo(name string) error {
 	s.announce(observe.SaveBegins, nil)
 	f := &snapshot.File{
 		FS: s.fs, Temp: fmt.Sprintf("%s.%d.tmp", name, os.Getpid()), Name: name, Warrant: datafile.Ordered,
 		Incremental: s.config.RdbSaveIncrementalFsync,
 	}
-	err := s.snapshotNow(s.Jobs.Options(f, rdb.V80, false))
+	err := s.Jobs.snapshotNow(s.Jobs.Options(f, rdb.V80, false))
 	if err == nil {
-		s.claimDump(name)
+		s.preserver.claimDump(name)
 	}
 	return err
 }
 
 // SaveFor starts a background save for a disk-based full sync, in a codec that the replica can read. ended is called
 // with the result, under the engine lock.
-func (s *Storage) SaveFor(codec envelope.Codec, ended func(error)) error {
+func (s *saver) SaveFor(codec envelope.Codec, ended func(error)) error {
 	_, err := s.startSave(core.Save{}, codec, ended)
 	return err
 }
 
-func (s *Storage) startSave(save core.Save, codec envelope.Codec, ended func(error)) (core.Answer, error) {
-	s.saving.saves++
-	s.saving.counted++
+func (s *saver) startSave(save core.Save, codec envelope.Codec, ended func(error)) (core.Answer, error) {
+	s.saves++
+	s.counted++
 	_, err := s.Jobs.Start(Save, s.fileOptions(s.Jobs.tempFile("rdb"), codec), func(r snapshot.Result) {
 		s.saved(r)
 		if ended != nil {
@@ -104,47 +96,46 @@ func (s *Storage) startSave(save core.Save, codec envelope.Codec, ended func(err
 	if err != nil {
 		s.log.Warn().Err(err).Msg("Can't save in background")
 	} else {
-		s.saving.startedAt = s.engine.Now()
+		s.startedAt = s.engine.Now()
 		s.log.Info().Msg("Background saving started")
 	}
 	return s.step(core.SaveTried{Save: save, Failed: err != nil}), err
 }
 
 // saved is called when a background save ends. It logs the result and reports it to the schedule.
-func (s *Storage) saved(r snapshot.Result) {
-	v, outcome := &s.saving, outcomeOf(r.Err)
+func (s *saver) saved(r snapshot.Result) {
+	outcome := outcomeOf(r.Err)
 	switch outcome {
 	case core.Succeeded:
 		s.log.Info().Msg("Saved the RDB file")
 		s.log.Info().Int("keys", r.Keys).Int64("bytes", r.Bytes).Int64("old_bytes", r.OldBytes).
 			Int64("took_ms", r.Took.Milliseconds()).Int64("longest_stall_us", r.LongestStall.Microseconds()).
 			Msg("Background save complete")
-		v.lastOld = r.OldBytes
+		s.lastOld = r.OldBytes
 	case core.Unwanted:
 		s.log.Warn().Msg("Background saving was cancelled")
 	case core.Failed:
 		s.log.Warn().Err(r.Err).Msg("Background save failed")
 	}
-	v.lastTook = s.engine.Now().SecondsSince(v.startedAt)
+	s.lastTook = s.engine.Now().SecondsSince(s.startedAt)
 	s.step(core.SaveEnded{Outcome: outcome})
 }
 
 // SaveIfDue starts a background save if one is due. It returns when it must run next.
-func (s *Storage) SaveIfDue(nowMs clock.Instant) (nextMs clock.Instant) {
-	v := &s.saving
-	if nowMs >= v.nextCheckMs {
-		v.nextCheckMs = nowMs + core.TickMs
+func (s *saver) SaveIfDue(nowMs clock.Instant) (nextMs clock.Instant) {
+	if nowMs >= s.nextCheckMs {
+		s.nextCheckMs = nowMs + core.TickMs
 		s.step(core.SaveTick{})
 	}
-	return v.nextCheckMs
+	return s.nextCheckMs
 }
 
 // Save implements SAVE.
-func (s *Storage) Save() error {
+func (s *saver) Save() error {
 	if s.Running(Save, Sync) {
 		return engine.ErrSaveRunning
 	}
-	s.saving.counted++
+	s.counted++
 	if s.SaveNow() != nil {
 		return engine.ErrSaveFailed
 	}
@@ -152,7 +143,7 @@ func (s *Storage) Save() error {
 }
 
 // BackgroundSave implements BGSAVE.
-func (s *Storage) BackgroundSave(r engine.SaveRequest, inExec bool) (string, error) {
+func (s *saver) BackgroundSave(r engine.SaveRequest, inExec bool) (string, error) {
 	var ev core.Event = core.SaveAsked{Schedule: r == engine.SaveSchedule, InExec: inExec}
 	if r == engine.SaveCancel {
 		ev = core.CancelAsked{}
@@ -179,43 +170,9 @@ func (s *Storage) BackgroundSave(r engine.SaveRequest, inExec bool) (string, err
 
 // Flushed is called when all databases have been flushed. It cancels any save of the old data and, if there are save
 // points, saves the empty data set. Otherwise the old data would return at the next start.
-func (s *Storage) Flushed() {
+func (s *saver) Flushed() {
 	s.Jobs.Abort(ErrUnwanted, Save, Sync)
 	if len(s.config.Save) > 0 {
 		_ = s.SaveNow() // SaveNow logs its errors.
 	}
-}
-
-// Persistence returns the fields of INFO persistence.
-func (s *Storage) Persistence() engine.Persistence {
-	v := &s.saving
-	j := &s.Jobs
-	f := &s.schedule.File
-	p := engine.Persistence{
-		SaveRunning: s.Running(Save, Sync), Saves: v.counted, LastSave: f.LastSave.Seconds(), LastSaveOK: !f.Failed,
-		LastSaveTime: v.lastTook, SaveTime: -1, LastOldBytes: v.lastOld,
-		Snapshots: j.count, LatestStall: j.latestStall.Microseconds(), OldBytesPeak: j.oldBytesPeak,
-		AOF: s.aofState(), SetAside: s.reportSetAside(),
-	}
-	if p.SaveRunning {
-		p.SaveTime = max(s.engine.Now().SecondsSince(v.startedAt), 0)
-	}
-	for _, r := range j.running {
-		p.SaveKeys = r.job.Keys()
-		p.SaveProcessed = r.job.Encoded()
-		p.OldBytes = r.job.OldBytes()
-		p.SaveElapsed = time.Since(r.began)
-	}
-	p.OldBytesPeak = max(p.OldBytesPeak, p.OldBytes)
-	s.loader.report(&p)
-	return p
-}
-
-// ResetStats clears the counters of INFO persistence that CONFIG RESETSTAT resets.
-func (s *Storage) ResetStats() {
-	s.saving.counted = 0
-	s.appending.rewrites = 0
-	s.Jobs.count = 0
-	s.Jobs.latestStall = 0
-	s.appending.log.ResetStats()
 }

@@ -14,8 +14,7 @@ import (
 	"valkey/store"
 )
 
-// server holds the parts of the server that Storage, Jobs and loader share. Once loading has begun, only the fields
-// kept and dumps change.
+// server holds the parts of the server that all parts of a Storage share. No field changes once loading has begun.
 type server struct {
 	config  *configs.Config
 	engine  *engine.Engine
@@ -27,10 +26,8 @@ type server struct {
 	version string
 	wake    func()
 
-	// kept tracks the data that was saved to the set-aside folder instead of being destroyed. The engine lock guards it.
-	setAside setAsideState
-	keeper   *setaside.Keeper
-	dumps    ownDumps
+	preserver *preserver
+	keeper    *setaside.Keeper
 
 	// recovers is true in a server that only turns an AOF into a dump. No operator has chosen its modules' names, so the
 	// dump must not record them.
@@ -87,3 +84,24 @@ func (s *server) tell(warn bool, line string) {
 
 // strict reports whether the server is in strict mode.
 func (s *server) strict() bool { return s.config.MinSyncReplicas > 0 }
+
+// standing returns the current replication id and offset, which change whenever the data does.
+func (s *server) standing() repl.Span { return repl.Span{ID: s.history.ID(), End: s.history.Offset()} }
+
+// freeSpace returns how many bytes the server can write to folder. It does not need the engine lock.
+func (s *server) freeSpace(folder string) (bytes int64, known bool) {
+	bytes, _, known = vfs.Space(s.fs, folder)
+	if yields := s.keeper.Usage().RewrittenBytes; yields > 0 && vfs.SameDisk(s.fs, folder, s.keeper.Policy().LogFolder) {
+		bytes += yields
+	}
+	return bytes, known
+}
+
+// logFolder returns the configured AOF directory. After CONFIG SET dir, the AOF moves there only at its next rewrite.
+func (s *server) logFolder() string { return shell.PathInDir(s.config, s.config.Appenddirname) }
+
+// KeepsAll reports whether strict mode can rely on the AOF to hold every write that the server acknowledges.
+func (s *server) KeepsAll() bool {
+	c := s.config
+	return s.strict() && c.Appendonly && c.Appendfsync == configs.FsyncAlways && !c.NoAppendfsyncOnRewrite
+}

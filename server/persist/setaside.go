@@ -40,7 +40,7 @@ func (r *replacement) assess() loss {
 			l.tail = tail
 		}
 	}
-	last := s.setAside.last
+	last := s.preserver.last
 	listed := slices.ContainsFunc(s.keeper.Usage().Items, func(it setaside.Item) bool { return it.Name == last.name })
 	if listed && last.at == l.at {
 		l.saved = last
@@ -66,17 +66,17 @@ func (r *replacement) foresee() error {
 	s := r.s
 	keeps, insists := false, false
 	s.Hold(func() {
-		s.instructKeeper()
+		s.preserver.instructKeeper()
 		l := r.assess()
-		keeps, insists = l.Keep(), s.insists() && l.saved.name == ""
-		r.logged = s.Durable() >= 0 && s.appending.fed && s.appending.seen.Err == nil
+		keeps, insists = l.Keep(), s.preserver.insists() && l.saved.name == ""
+		r.logged = s.Durable() >= 0 && s.fed && s.seen.Err == nil
 	})
 	if !keeps {
 		return nil
 	}
-	r.logged = r.logged && s.appending.log.Flush() == nil
+	r.logged = r.logged && s.aof.Flush() == nil
 	if err := fits(s.keeper.Room(), 0, true); err != nil && insists {
-		return s.cannotSetAside(err)
+		return s.preserver.cannotSetAside(err)
 	}
 	return nil
 }
@@ -85,8 +85,8 @@ func (r *replacement) foresee() error {
 // writes that the incoming snapshot may lack, or returns why the old data has to stay. It takes the engine lock itself.
 func (r *replacement) setAside() error {
 	s := r.s
-	s.adding.Lock()
-	defer s.adding.Unlock()
+	s.preserver.adding.Lock()
+	defer s.preserver.adding.Unlock()
 	var l loss
 	wanted := false
 	r.ifWanted(func() { l, wanted = r.assess(), true })
@@ -96,14 +96,14 @@ func (r *replacement) setAside() error {
 	if l.Keep() {
 		err := r.keep(l)
 		if err != nil && !errors.Is(err, ErrUnwanted) {
-			err = s.cannotSetAside(err)
+			err = s.preserver.cannotSetAside(err)
 		}
 		if err != nil {
 			return err
 		}
 	}
 	r.keepDiscarded()
-	s.Hold(func() { s.setAside.obstacle = "" })
+	s.Hold(func() { s.preserver.obstacle = "" })
 	r.next.assessed = l.at
 	return nil
 }
@@ -134,7 +134,7 @@ func (r *replacement) keepWithin(room rule.Room, l loss) (err error) {
 	made := setAsideCopy{at: l.at}
 	add := func(form setaside.Form, fill func(folder string) error) error {
 		l.note.Form = form
-		made.name, err = s.addSetAside(l.note, fill)
+		made.name, err = s.preserver.addSetAside(l.note, fill)
 		return err
 	}
 	switch {
@@ -152,7 +152,7 @@ func (r *replacement) keepWithin(room rule.Room, l loss) (err error) {
 		}
 	}
 	if err == nil {
-		s.Hold(func() { s.setAside.last = made })
+		s.Hold(func() { s.preserver.last = made })
 	}
 	return err
 }
@@ -171,7 +171,7 @@ func (r *replacement) reserve(room *rule.Room) {
 		}
 		room.Unwritten = r.route != byFile || c.Appendonly && !(c.AofUseRdbPreamble && r.Head.Version.Native())
 		if c.Appendonly {
-			room.OldFiles = s.appending.log.Status().Size
+			room.OldFiles = s.aof.Status().Size
 			// The AOF grows until a rewrite is due, and stays until that has written a new base.
 			grown := room.Successor + room.Successor/100*min(c.AutoAofRewritePercentage, growthMax)
 			room.Peak = max(grown, c.AutoAofRewriteMinSize) + room.Successor
@@ -195,9 +195,9 @@ func (r *replacement) linksLog(room rule.Room, add func(fill func(folder string)
 	if !r.logged || rewriting {
 		return false
 	}
-	s.appending.files.Lock()
-	defer s.appending.files.Unlock()
-	files, err := s.appending.log.Files()
+	s.files.Lock()
+	defer s.files.Unlock()
+	files, err := s.aof.Files()
 	if err == nil {
 		err = fits(room, files.Bytes, true)
 	}
@@ -263,7 +263,7 @@ func (r *replacement) keepDiscarded() {
 	var commands []byte
 	var limit int64
 	r.ifWanted(func() {
-		folder, limit = s.SetAsideFolder(), s.config.ReplicaKeepDiscardedBytes
+		folder, limit = s.preserver.SetAsideFolder(), s.config.ReplicaKeepDiscardedBytes
 		switch h := s.history; {
 		case n == 0 || limit == 0:
 		case n > min(limit, h.Len()):

@@ -1,7 +1,6 @@
 package persist
 
 import (
-	"sync"
 	"time"
 
 	"valkey/configs"
@@ -27,23 +26,14 @@ type Options struct {
 	Wake func()
 }
 
-// Storage manages the server's data on disk: it saves, loads and maintains the AOF, as its core.Schedule directs. Its
-// parts Jobs and loader refer neither to it nor to each other. The engine lock guards all three, and callers of their
-// methods must hold it unless a method says otherwise.
+// Storage manages the server's data on disk. It connects its parts, and runs the loads, which involve them all. The
+// engine lock guards the parts, and callers of their methods must hold it unless a method says otherwise.
 type Storage struct {
-	*server
-	Jobs   Jobs
+	scheduler
+	saver
+	appender
 	loader loader
 
-	schedule  core.Schedule
-	saving    saving
-	appending appending
-	past      past
-	// adding serializes setAside, which saves to disk the writes that a full sync would discard, so that only one such
-	// copy is added at a time.
-	adding sync.Mutex
-	// addingFiles does the same for keepFiles. Its holder never waits for the engine lock.
-	addingFiles sync.Mutex
 	// crowded is true if the last full sync ran out of memory while it loaded alongside the old data, so the next one goes
 	// through a file.
 	crowded bool
@@ -55,15 +45,17 @@ func (s *Storage) Open(o Options) {
 		config: o.Config, engine: o.Engine, scripts: scripting.Open(&o.Engine.Parts), store: o.Engine.Store,
 		history: o.Engine.History, log: o.Log, version: o.Version, wake: o.Wake,
 	}
-	s.keeper = setaside.NewKeeper(o.FS, s.yielded)
+	s.preserver = &preserver{server: s.server, tendSoon: s.wakeKeepLog}
+	s.keeper = setaside.NewKeeper(o.FS, s.preserver.yielded)
 	s.fs = s.keeper.Serving()
-	s.past.started = time.Now().Unix()
 	s.Jobs.server, s.loader.server = s.server, s.server
-	s.saving.lastTook, s.schedule = -1, core.New(clock.Read())
+	s.schedule, s.stepAt = core.New(clock.Read()), s.decide
+	s.saver = saver{scheduler: &s.scheduler, aux: s.loggedAux, lastTook: -1}
+	s.appender = appender{scheduler: &s.scheduler, past: past{server: s.server, started: time.Now().Unix()}}
 	s.loader.beginLoading(0, false)
 	s.openLog()
 	s.watchConfig()
-	engine.Register[persistence.SetAsideFiles](s.engine, s)
+	engine.Register[persistence.SetAsideFiles](s.engine, s.preserver)
 }
 
 // FS returns the file system on which kept files give way when the disk is full.
@@ -71,7 +63,7 @@ func (s *Storage) FS() vfs.FS { return s.fs }
 
 // watchConfig registers what a CONFIG SET does beyond changing the value.
 func (s *Storage) watchConfig() {
-	c, log := s.config, s.appending.log
+	c, log := s.config, s.aof
 	s.setKeyDelays()
 	c.OnChange(func() error { s.setKeyDelays(); return nil }, "key-load-delay", "rdb-key-save-delay")
 	c.OnChange(func() error { s.step(core.Changed{}); return nil }, "save", "stop-writes-on-bgsave-error",
@@ -92,82 +84,42 @@ func (s *Storage) setKeyDelays() {
 	s.Jobs.keyDelay.Store(s.config.RdbKeySaveDelay)
 }
 
-// Locked runs f under the engine lock, as a separate batch. Any goroutine but an event loop may call it. When it
-// returns, the changes made by f are as durable as appendfsync promises.
-func (s *Storage) Locked(f func()) {
-	s.Lock(false)
-	f()
-	s.Unlock()
-}
-
-// Lock takes the engine lock and begins a batch, as Locked does. With try, it returns false instead of waiting.
-func (s *Storage) Lock(try bool) bool {
-	switch {
-	case !try:
-		s.engine.LockIdle()
-	case !s.engine.Front.TryLock():
-		return false
-	case s.engine.Busy():
-		s.engine.Unlock()
-		return false
+// Persistence returns the fields of INFO persistence.
+func (s *Storage) Persistence() engine.Persistence {
+	v := &s.saver
+	j := &s.Jobs
+	f := &s.schedule.File
+	p := engine.Persistence{
+		SaveRunning: s.Running(Save, Sync), Saves: v.counted, LastSave: f.LastSave.Seconds(), LastSaveOK: !f.Failed,
+		LastSaveTime: v.lastTook, SaveTime: -1, LastOldBytes: v.lastOld,
+		Snapshots: j.count, LatestStall: j.latestStall.Microseconds(), OldBytesPeak: j.oldBytesPeak,
+		AOF: s.aofState(), SetAside: s.preserver.reportSetAside(),
 	}
-	s.engine.Begin(clock.Read())
-	return true
-}
-
-// Unlock ends the batch that Lock began: it releases the engine lock and commits the AOF.
-func (s *Storage) Unlock() {
-	s.Release()
-	s.Commit()
-	s.wake() // The loop's tick finishes the batch, and sends any output to clients.
-}
-
-// Release records the replication position in the AOF and releases the engine lock, and does nothing else. It replaces
-// Unlock for a caller that has ended the batch of commands itself, and will call Commit.
-func (s *Storage) Release() {
-	s.markLog()
-	s.engine.Unlock()
-}
-
-// Commit makes what a batch has changed as durable as its replies promise. It runs outside the engine lock and before
-// the replies are written.
-func (s *Storage) Commit() { s.appending.log.Commit() }
-
-// CommitQuietly is Commit for a replica's stream, which acknowledges the fsync itself and so wakes no event loop.
-func (s *Storage) CommitQuietly() { s.appending.log.CommitQuietly() }
-
-// EndBatch says whether the batch's replies are held until [Storage.Vouched] covers them; see [aof.Log.EndBatch].
-func (s *Storage) EndBatch(isGuarded bool) { s.appending.log.EndBatch(isGuarded) }
-
-// CommitUnguarded is Commit for an event loop, which need not wait for a guarded batch.
-func (s *Storage) CommitUnguarded() { s.appending.log.CommitUnguarded() }
-
-// Vouched is Durable, and reports whether every write is fsynced at once, so that replies can wait for that offset.
-func (s *Storage) Vouched() (offset int64, ok bool) {
-	if s.config.Appendfsync != configs.FsyncAlways || !s.appending.fed || s.schedule.Log.Waiting {
-		return 0, false
+	if p.SaveRunning {
+		p.SaveTime = max(s.engine.Now().SecondsSince(v.startedAt), 0)
 	}
-	return s.appending.log.Vouched()
-}
-
-// Overdue returns how long the disk has kept Commit waiting, or 0. It needs no lock.
-func (s *Storage) Overdue() time.Duration { return s.appending.log.Overdue() }
-
-// Synced returns the replication offset up to which the AOF is fsynced, or -1 if the AOF is closed. It may be called
-// from any goroutine.
-func (s *Storage) Synced() int64 { return s.appending.log.Synced() }
-
-// Durable is Synced for WAITAOF, and needs the engine lock. For an AOF that is being turned on, it returns -1 until
-// INFO shows that the first rewrite is over.
-func (s *Storage) Durable() int64 {
-	if l := &s.schedule.Log; !l.On || l.Waiting {
-		return -1
+	for _, r := range j.running {
+		p.SaveKeys = r.job.Keys()
+		p.SaveProcessed = r.job.Encoded()
+		p.OldBytes = r.job.OldBytes()
+		p.SaveElapsed = time.Since(r.began)
 	}
-	return s.Synced()
+	p.OldBytesPeak = max(p.OldBytesPeak, p.OldBytes)
+	s.loader.report(&p)
+	return p
 }
 
-// Running reports whether a snapshot of one of the given kinds is being made. No kinds means all but Export. A rewrite
-// also counts before its snapshot begins, and while its files are being installed.
-func (s *Storage) Running(kinds ...Kind) bool {
-	return s.schedule.Log.Rewriting && Rewrite.among(kinds) || s.Jobs.runs(kinds)
+// ResetStats clears the counters of INFO persistence that CONFIG RESETSTAT resets.
+func (s *Storage) ResetStats() {
+	s.counted = 0
+	s.rewrites = 0
+	s.Jobs.count = 0
+	s.Jobs.latestStall = 0
+	s.aof.ResetStats()
 }
+
+// Dispensable returns how many bytes of replaced AOFs the server would delete for a write that finds the disk full.
+func (s *Storage) Dispensable() int64 { return s.keeper.Usage().RewrittenBytes }
+
+// NoteStrict records that strict mode has been switched on.
+func (s *Storage) NoteStrict() { s.preserver.noteStrict() }

@@ -174,7 +174,7 @@ func (v *values) add(from *store.Store, key dbKey) bool {
 // backlog, and through restarts. It returns nil if the AOF does not tell.
 func (r *replacement) loggedTail() []byte {
 	s, manifest := r.s, ""
-	s.Hold(func() { manifest = path.Join(s.appending.folder, s.config.Appendfilename+".manifest") })
+	s.Hold(func() { manifest = path.Join(s.folder, s.config.Appendfilename+".manifest") })
 	archive, err := aof.OpenArchive(s.fs, manifest)
 	if err != nil {
 		return nil
@@ -192,7 +192,7 @@ func (r *replacement) loggedTail() []byte {
 
 // Unrepeatable returns the name of the first command of a tail whose effect depends on data from before the tail. It
 // returns "" if the tail leaves the same values whatever it is run on.
-func (s *Storage) Unrepeatable(tail []byte) string {
+func (s *server) Unrepeatable(tail []byte) string {
 	determined := map[dbKey]bool{}
 	undetermined := func(key dbKey) bool { return !determined[key] }
 	for c := range s.commandsOf(tail) {

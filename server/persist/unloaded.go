@@ -32,31 +32,30 @@ func (r *replay) cutWarrant(p aof.Part, at int64) datafile.Warrant {
 // beforeCut is called before startup truncates the AOF part p to at bytes. It preserves a copy of the whole AOF if the
 // removed end may hold acknowledged writes. torn means that the file ended in the middle of a command or transaction.
 func (r *replay) beforeCut(p aof.Part, at int64, torn bool) error {
-	s := r.s
 	applies := false
 	// Skip this for DEBUG LOADAOF, which an operator has ordered, and which already holds the engine lock.
-	if !s.loader.serving {
-		s.Hold(func() { applies = s.setsAside() })
+	if !r.loader.serving {
+		r.Hold(func() { applies = r.preserver.setsAside() })
 	}
-	if !applies || r.isSetAside || !s.hidesWrites(p, at, torn) {
+	if !applies || r.isSetAside || !r.hidesWrites(p, at, torn) {
 		return nil
 	}
 	r.isSetAside = true
-	files, err := s.appending.log.Files()
+	files, err := r.aof.Files()
 	if err == nil {
-		_, err = s.keepLog(files, true)
+		_, err = r.preserver.keepLog(files, true)
 	}
-	return s.cannotSetAside(err)
+	return r.preserver.cannotSetAside(err)
 }
 
 // losesWrites reports whether startup in strict mode is about to truncate complete writes from an AOF part that is
 // damaged, but looks as if it merely ended in a torn write.
 func (r *replay) losesWrites(p aof.Part, at int64) bool {
 	strict := false
-	if !r.s.loader.serving && !r.s.recovers {
-		r.s.Hold(func() { strict = r.s.strict() })
+	if !r.loader.serving && !r.recovers {
+		r.Hold(func() { strict = r.strict() })
 	}
-	return strict && r.s.hidesWrites(p, at, true)
+	return strict && r.hidesWrites(p, at, true)
 }
 
 // cutShort marks the AOF as damaged, in memory and on disk, after complete writes were truncated from part p. Otherwise
@@ -64,14 +63,14 @@ func (r *replay) losesWrites(p aof.Part, at int64) bool {
 // nothing.
 func (r *replay) cutShort(p aof.Part) error {
 	r.damaged, r.checkpoint.Position = true, aof.Position{}
-	r.s.log.Warn().Str("file", p.Name).Msg("Whole writes followed the end that was cut off, so the AOF is damaged")
-	return r.s.appending.log.Spoil(p)
+	r.log.Warn().Str("file", p.Name).Msg("Whole writes followed the end that was cut off, so the AOF is damaged")
+	return r.aof.Spoil(p)
 }
 
 // hidesWrites applies aof.HidesWrites to part p from offset at to its end. An end that is unreadable or too long is
 // assumed to hold writes.
-func (s *Storage) hidesWrites(p aof.Part, at int64, torn bool) bool {
-	f, err := s.fs.Open(s.appending.log.Path(p))
+func (r *replay) hidesWrites(p aof.Part, at int64, torn bool) bool {
+	f, err := r.fs.Open(r.aof.Path(p))
 	if err != nil {
 		return true
 	}
@@ -82,62 +81,62 @@ func (s *Storage) hidesWrites(p aof.Part, at int64, torn bool) bool {
 
 // keepIgnoredDump sets the RDB file aside if the start has ignored it because appendonly is on. The next save or full
 // sync would overwrite it.
-func (s *Storage) keepIgnoredDump() error {
+func (p *preserver) keepIgnoredDump() error {
 	applies, name := false, ""
-	s.Hold(func() { applies, name = s.config.SetAside != configs.SetAsideNo, s.DataFile() })
+	p.Hold(func() { applies, name = p.config.SetAside != configs.SetAsideNo, p.DataFile() })
 	if !applies {
 		return nil
 	}
-	_, err := s.keepDump(name, rule.Unloaded)
-	return s.cannotSetAside(err)
+	_, err := p.keepDump(name, rule.Unloaded)
+	return p.cannotSetAside(err)
 }
 
 // keepIgnoredLog sets aside the files of an AOF that this process has not loaded, before a new AOF replaces them. The
 // caller is the only user of those files.
-func (s *Storage) keepIgnoredLog(folder, name string) error {
+func (p *preserver) keepIgnoredLog(folder, name string) error {
 	applies := false
-	s.Hold(func() {
-		s.instructKeeper()
-		applies = s.setsAside()
+	p.Hold(func() {
+		p.instructKeeper()
+		applies = p.setsAside()
 	})
 	manifest := path.Join(folder, name+".manifest")
-	files, err := aof.FindFiles(s.fs, manifest)
+	files, err := aof.FindFiles(p.fs, manifest)
 	strays := errors.Is(err, fs.ErrNotExist) || err == nil && files.First == ""
 	if strays {
-		files, err = aof.FindStrays(s.fs, manifest)
+		files, err = aof.FindStrays(p.fs, manifest)
 	}
-	if err == nil && !s.logHasData(files) {
+	if err == nil && !p.logHasData(files) {
 		return nil
 	}
 	if err == nil && strays {
-		s.log.Warn().Str("manifest", manifest).Msg("Files of an AOF are not loaded, since the manifest is missing or wrong")
+		p.log.Warn().Str("manifest", manifest).Msg("Files of an AOF are not loaded, since the manifest is missing or wrong")
 	}
 	if !applies {
 		return nil
 	}
 	kept := ""
 	if err == nil {
-		kept, err = s.keepLog(files, false)
+		kept, err = p.keepLog(files, false)
 	}
 	if err == nil && strays { // A new AOF would append to a stray increment, and the next start would replay both.
-		return files.RemoveParts(s.fs, kept)
+		return files.RemoveParts(p.fs, kept)
 	}
-	return s.cannotSetAside(err)
+	return p.cannotSetAside(err)
 }
 
 // logHasData reports whether an AOF is more than a base without keys.
-func (s *Storage) logHasData(files *aof.Files) bool {
-	first, err := s.fs.Stat(files.First)
-	return files.Bytes > 0 && (err != nil || files.Bytes > first.Size() || s.dumpWithData(files.First) > 0)
+func (p *preserver) logHasData(files *aof.Files) bool {
+	first, err := p.fs.Stat(files.First)
+	return files.Bytes > 0 && (err != nil || files.Bytes > first.Size() || p.dumpWithData(files.First) > 0)
 }
 
 // dumpWithData returns the size of the named RDB file, or 0 if it is missing or known to have no key.
-func (s *Storage) dumpWithData(name string) int64 {
-	info, err := s.fs.Stat(name)
+func (p *preserver) dumpWithData(name string) int64 {
+	info, err := p.fs.Stat(name)
 	if err != nil || !info.Mode().IsRegular() {
 		return 0
 	}
-	f, err := s.fs.Open(name)
+	f, err := p.fs.Open(name)
 	if err != nil {
 		return 0
 	}
@@ -151,48 +150,49 @@ func (s *Storage) dumpWithData(name string) int64 {
 
 // keepDump sets the named RDB file aside, unless it has no key, and returns the item that has it. It does not need the
 // engine lock.
-func (s *Storage) keepDump(name string, reason rule.Reason) (item string, err error) {
-	bytes, content := s.dumpWithData(name), fingerprintOf(s.fs, name)
-	s.dumps.claim(name, content) // After a failure, the caller gives the file up or stops the server.
+func (p *preserver) keepDump(name string, reason rule.Reason) (item string, err error) {
+	bytes, content := p.dumpWithData(name), fingerprintOf(p.fs, name)
+	p.dumps.claim(name, content) // After a failure, the caller gives the file up or stops the server.
 	if bytes == 0 {
 		return "", nil
 	}
-	items, _ := s.keeper.List() // If the folder cannot be listed, adding an item will fail too, and report the error.
+	items, _ := p.keeper.List() // If the folder cannot be listed, adding an item will fail too, and report the error.
 	for _, it := range items {
-		if content != "" && fingerprintOf(s.fs, path.Join(it.Path, setaside.DumpFile)) == content {
+		if content != "" && fingerprintOf(p.fs, path.Join(it.Path, setaside.DumpFile)) == content {
 			return it.Name, nil
 		}
 	}
-	return s.keepFiles(reason, setaside.Dump, bytes, 0, func(folder string) error {
-		return aof.LinkSynced(s.keeper.Folder().FS, name, path.Join(folder, setaside.DumpFile))
+	return p.keepFiles(reason, setaside.Dump, bytes, 0, func(folder string) error {
+		return aof.LinkSynced(p.keeper.Folder().FS, name, path.Join(folder, setaside.DumpFile))
 	})
 }
 
 // keepLog sets an AOF aside, and returns the item's folder. With copyLast, its last part may be changed afterwards.
-func (s *Storage) keepLog(files *aof.Files, copyLast bool) (kept string, err error) {
+func (p *preserver) keepLog(files *aof.Files, copyLast bool) (kept string, err error) {
 	copied := int64(0)
 	if copyLast {
 		copied = files.LastBytes
 	}
-	_, err = s.keepFiles(rule.Unloaded, setaside.Log, files.Bytes, copied, func(folder string) error {
+	_, err = p.keepFiles(rule.Unloaded, setaside.Log, files.Bytes, copied, func(folder string) error {
 		kept = folder
-		return files.Duplicate(s.keeper.Folder().FS, folder, copyLast)
+		return files.Duplicate(p.keeper.Folder().FS, folder, copyLast)
 	})
 	return kept, err
 }
 
 // keepFiles preserves data files that were not loaded, as a [setaside.Item] whose folder fill populates. bytes is the
 // files' total size, and copied is how much of it takes new disk space; the rest is hard links.
-func (s *Storage) keepFiles(reason rule.Reason, form setaside.Form, bytes, copied int64, fill func(folder string) error,
+func (p *preserver) keepFiles(reason rule.Reason, form setaside.Form, bytes, copied int64,
+	fill func(folder string) error,
 ) (item string, err error) {
-	s.addingFiles.Lock()
-	defer s.addingFiles.Unlock()
-	room := s.keeper.Room()
+	p.addingFiles.Lock()
+	defer p.addingFiles.Unlock()
+	room := p.keeper.Room()
 	room.Free -= copied
 	if err := fits(room, bytes, true); err != nil {
 		return "", err
 	}
-	return s.addSetAside(setaside.Note{
+	return p.addSetAside(setaside.Note{
 		Time: time.Now(), Reason: reason, Form: form, Position: "unknown", Successor: "none",
 	}, fill)
 }

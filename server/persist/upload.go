@@ -505,7 +505,7 @@ func (u *Uploads) leaveHistory() {
 		// The AOF will miss all later writes, so the last position recorded in it must not carry the data id, by which strict
 		// mode would take it for complete.
 		last.Data = ""
-		s.appending.log.Mark(last)
+		s.aof.Mark(last)
 	}
 	s.stopLog()
 	s.past.restored = true

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -19,8 +20,18 @@ import (
 // This file tracks the data that the server has set aside on disk instead of destroying it. Items are added by
 // setaside.go before a full sync, and by unloaded.go for files that were not loaded.
 
-// setAsideState is what the server knows about its set-aside data. The engine lock guards it.
-type setAsideState struct {
+// preserver sets data aside, and knows what the server has set aside. The engine lock guards the fields from wasStrict
+// on.
+type preserver struct {
+	*server
+	// tendSoon has the kept files measured again.
+	tendSoon func()
+	// adding serializes replacement.setAside, so that only one full sync adds an item at a time.
+	adding sync.Mutex
+	// addingFiles does the same for keepFiles. Its holder never waits for the engine lock.
+	addingFiles sync.Mutex
+	dumps       ownDumps
+
 	// wasStrict is true if strict mode is on, or has ever been on in this directory.
 	wasStrict bool
 	// known is true once findSetAside has looked for the marker of strict mode.
@@ -55,138 +66,102 @@ const relistEvery = 5 * time.Second
 const retrimEvery = time.Minute
 
 // SetAsideFolder returns the folder that holds the set-aside data. It implements persistence.SetAsideFiles.
-func (s *server) SetAsideFolder() setaside.Folder {
-	s.instructKeeper()
-	return s.keeper.Folder()
+func (p *preserver) SetAsideFolder() setaside.Folder {
+	p.instructKeeper()
+	return p.keeper.Folder()
 }
 
 // instructKeeper passes the present configuration to the keeper, which works without the engine lock.
-func (s *server) instructKeeper() {
-	c := s.config
-	s.keeper.SetPolicy(setaside.Policy{
+func (p *preserver) instructKeeper() {
+	c := p.config
+	p.keeper.SetPolicy(setaside.Policy{
 		Dir: shell.PathInDir(c, "."), LogFolder: shell.PathInDir(c, c.Appenddirname),
 		ItemsMax: c.SetAsideMaxItems, BytesMax: c.SetAsideMaxBytes, KeptMax: c.KeptMaxBytes,
-		Past: time.Duration(c.AofKeepReplacedSeconds) * time.Second, Insists: !s.setAside.known || s.setAside.wasStrict,
+		Past: time.Duration(c.AofKeepReplacedSeconds) * time.Second, Insists: !p.known || p.wasStrict,
 	})
 }
-
-// freeSpace returns how many bytes the server can write to folder. It does not need the engine lock.
-func (s *server) freeSpace(folder string) (bytes int64, known bool) {
-	bytes, _, known = vfs.Space(s.fs, folder)
-	if yields := s.keeper.Usage().RewrittenBytes; yields > 0 && vfs.SameDisk(s.fs, folder, s.keeper.Policy().LogFolder) {
-		bytes += yields
-	}
-	return bytes, known
-}
-
-// Dispensable returns how many bytes of replaced AOFs the server would delete for a write that finds the disk full.
-func (s *Storage) Dispensable() int64 { return s.keeper.Usage().RewrittenBytes }
 
 // setsAside reports whether this server saves a copy of data that it is about to lose, according to the set-aside
 // directive. Under auto it does so if it has ever been in strict mode. Earlier releases wrote no marker file for that,
 // so an in-sync set without members, which records the end of strict mode in the data, counts as proof too.
-func (s *server) setsAside() bool {
-	if s.config.SetAside != configs.SetAsideAuto {
-		return s.config.SetAside == configs.SetAsideYes
+func (p *preserver) setsAside() bool {
+	if p.config.SetAside != configs.SetAsideAuto {
+		return p.config.SetAside == configs.SetAsideYes
 	}
-	return s.insists() || s.history.RecordText() != "" && len(s.history.Record().Members) == 0
+	return p.insists() || p.history.RecordText() != "" && len(p.history.Record().Members) == 0
 }
 
 // insists reports whether the server refuses a full sync or a start, rather than lose data that it cannot set aside.
-func (s *server) insists() bool {
-	return s.setAside.wasStrict && s.config.SetAside != configs.SetAsideNo
+func (p *preserver) insists() bool {
+	return p.wasStrict && p.config.SetAside != configs.SetAsideNo
 }
 
 // findSetAside runs at startup. It reads the strict-mode marker and the set-aside items that earlier processes have
 // left, and removes unfinished items. It takes the engine lock itself.
-func (s *Storage) findSetAside() {
+func (p *preserver) findSetAside() {
 	var folder setaside.Folder
-	s.Hold(func() { folder = s.SetAsideFolder() })
+	p.Hold(func() { folder = p.SetAsideFolder() })
 	if err := folder.Sweep(); err != nil {
-		s.log.Warn().Err(err).Msg("Cannot remove what a crash has left in the folder set-aside")
+		p.log.Warn().Err(err).Msg("Cannot remove what a crash has left in the folder set-aside")
 	}
 	marked := folder.WasStrict()
-	s.Hold(func() {
-		s.setAside.wasStrict = s.setAside.wasStrict || marked
-		s.setAside.known = true
-		s.instructKeeper()
+	p.Hold(func() {
+		p.wasStrict = p.wasStrict || marked
+		p.known = true
+		p.instructKeeper()
 	})
-	if items, _ := s.ListSetAside(); len(items) > 0 {
-		s.log.Warn().Int("items", len(items)).Str("latest", items[len(items)-1].Path).
+	if items, _ := p.ListSetAside(); len(items) > 0 {
+		p.log.Warn().Int("items", len(items)).Str("latest", items[len(items)-1].Path).
 			Msg("Data that was set aside waits for an operator; see valkey-cli set-aside list")
 	}
 }
 
-// NoteStrict records that strict mode has been switched on, both in memory and in a marker file for later starts.
-func (s *Storage) NoteStrict() {
-	s.setAside.wasStrict = true
-	if err := s.SetAsideFolder().MarkStrict(); err != nil {
-		s.log.Warn().Err(err).Msg("Cannot note that strict mode is on. If you switch it off, set set-aside yes")
+// noteStrict records that strict mode has been switched on, both in memory and in a marker file for later starts.
+func (p *preserver) noteStrict() {
+	p.wasStrict = true
+	if err := p.SetAsideFolder().MarkStrict(); err != nil {
+		p.log.Warn().Err(err).Msg("Cannot note that strict mode is on. If you switch it off, set set-aside yes")
 	}
 }
 
 // ListSetAside rereads the folder of set-aside data, and caches the list for INFO. It implements
 // persistence.SetAsideFiles.
-func (s *Storage) ListSetAside() ([]setaside.Item, error) {
-	items, err := s.keeper.List()
+func (p *preserver) ListSetAside() ([]setaside.Item, error) {
+	items, err := p.keeper.List()
 	if len(items) > 0 {
-		s.wakeKeepLog()
+		p.tendSoon()
 	}
 	return items, err
 }
 
-// tendSetAside holds the kept files within their limits, and measures them for INFO. The returned channel fires when it
-// should run again, and is nil if nothing is kept.
-func (s *Storage) tendSetAside() <-chan time.Time {
-	s.appending.files.Lock()
-	defer s.appending.files.Unlock()
-	s.Hold(s.instructKeeper)
-	s.dropOvertakenDump()
-	logs, err := s.keeper.Trim(time.Now())
-	s.measurePast()
-	switch {
-	case err != nil:
-		s.log.Warn().Err(err).Msg("Cannot remove replaced AOF files")
-		return time.After(retrimEvery)
-	case len(logs) > 0:
-		return time.After(min(time.Until(s.keeper.Policy().Due(logs[0])), relistEvery))
-	case len(s.keeper.Usage().Items) > 0:
-		return time.After(relistEvery)
-	}
-	return nil
-}
-
 // yielded reports an item that was deleted for the sake of disk space. It does not need the engine lock.
-func (s *server) yielded(it setaside.Item) {
-	log := s.log.With().Str("item", it.Name).Int64("bytes", it.Bytes()).Logger()
+func (p *preserver) yielded(it setaside.Item) {
+	log := p.log.With().Str("item", it.Name).Int64("bytes", it.Bytes()).Logger()
 	switch it.Reason {
 	case rule.Rewritten:
 		log.Info().Msg("A replaced AOF is deleted early, for disk space or kept-max-bytes")
 	case rule.Restored:
 		log.Warn().Msg("The AOF from before a restore is deleted early, for disk space or kept-max-bytes")
 	default:
-		s.setAside.failures.Add(1)
+		p.failures.Add(1)
 		log.Error().Msg("The disk is full, so data that was set aside is given up")
 	}
 }
 
 // reportSetAside returns the INFO fields about set-aside data. The reason for refusing a full sync (Obstacle) is shown
 // only while the server is a replica and still has the data that it refused to give up.
-func (s *Storage) reportSetAside() engine.SetAsideState {
-	k, items := &s.setAside, s.keeper.Usage().Items
-	state := engine.SetAsideState{Items: int64(len(items)), Failures: k.failures.Load()}
+func (p *preserver) reportSetAside() engine.SetAsideState {
+	items := p.keeper.Usage().Items
+	report := engine.SetAsideState{Items: int64(len(items)), Failures: p.failures.Load()}
 	for _, it := range items {
-		state.Bytes += it.Bytes()
-		state.Latest, state.LatestWhy = it.Name, it.Reason.Text()
+		report.Bytes += it.Bytes()
+		report.Latest, report.LatestWhy = it.Name, it.Reason.Text()
 	}
-	if s.isReplica() && k.refused == s.standing() {
-		state.Obstacle = string(k.obstacle)
+	if p.isReplica() && p.refused == p.standing() {
+		report.Obstacle = string(p.obstacle)
 	}
-	return state
+	return report
 }
-
-// standing returns the current replication id and offset, which change whenever the data does.
-func (s *server) standing() repl.Span { return repl.Span{ID: s.history.ID(), End: s.history.Offset()} }
 
 // fits returns the rule.Obstacle that prevents a new set-aside item of the given size, or nil if it fits. linked means
 // that the item consists of hard links.
@@ -198,21 +173,21 @@ func fits(room rule.Room, bytes int64, linked bool) error {
 }
 
 // addSetAside makes a set-aside item, whose folder fill populates, and logs that. It does not need the engine lock.
-func (s *Storage) addSetAside(note setaside.Note, fill func(folder string) error) (name string, err error) {
-	if name, err = s.keeper.Folder().Add(note, fill); err != nil {
+func (p *preserver) addSetAside(note setaside.Note, fill func(folder string) error) (name string, err error) {
+	if name, err = p.keeper.Folder().Add(note, fill); err != nil {
 		return "", err
 	}
-	_, _ = s.ListSetAside() // SETASIDE LIST shows the error to an operator who asks.
-	s.log.Error().Str("item", setaside.FolderName+"/"+name).Str("reason", string(note.Reason)).
+	_, _ = p.ListSetAside() // SETASIDE LIST shows the error to an operator who asks.
+	p.log.Error().Str("item", setaside.FolderName+"/"+name).Str("reason", string(note.Reason)).
 		Str("form", string(note.Form)).Str("position", note.Position).
 		Msg("Data that may hold acknowledged writes is set aside; see valkey-cli set-aside list")
 	return name, nil
 }
 
 // giveUp reports that data is destroyed because it cannot be set aside. It does not need the engine lock.
-func (s *server) giveUp(cause error) {
-	s.setAside.failures.Add(1)
-	s.log.Error().Err(cause).Msg("Data that may hold acknowledged writes cannot be set aside, and is given up")
+func (p *preserver) giveUp(cause error) {
+	p.failures.Add(1)
+	p.log.Error().Err(cause).Msg("Data that may hold acknowledged writes cannot be set aside, and is given up")
 }
 
 // keepRemedy is what an operator can do about data that cannot be set aside.
@@ -222,7 +197,7 @@ const keepRemedy = "Free disk space, delete an item of the folder set-aside or r
 // cannotSetAside handles a failure to set data aside. It returns nil if the data is to be destroyed anyway, as in
 // Valkey, and otherwise an error that wraps a rule.Obstacle. It takes the engine lock itself. A nil cause is no
 // failure.
-func (s *Storage) cannotSetAside(cause error) (err error) {
+func (p *preserver) cannotSetAside(cause error) (err error) {
 	if cause == nil {
 		return nil
 	}
@@ -234,13 +209,13 @@ func (s *Storage) cannotSetAside(cause error) (err error) {
 		obstacle = cmp.Or(obstacle, rule.DiskError)
 		cause = fmt.Errorf("%w: %w", obstacle, cause)
 	}
-	s.Hold(func() {
-		if !s.insists() {
-			s.giveUp(cause)
+	p.Hold(func() {
+		if !p.insists() {
+			p.giveUp(cause)
 			return
 		}
-		s.setAside.obstacle, s.setAside.refused = obstacle, s.standing()
-		s.log.Error().Err(cause).Msg("Data that may hold acknowledged writes cannot be set aside, so it stays. " + keepRemedy)
+		p.obstacle, p.refused = obstacle, p.standing()
+		p.log.Error().Err(cause).Msg("Data that may hold acknowledged writes cannot be set aside, so it stays. " + keepRemedy)
 		err = fmt.Errorf("the present data cannot be set aside: %w", cause)
 	})
 	return err
