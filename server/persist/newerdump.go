@@ -11,6 +11,7 @@ import (
 	"valkey/configs"
 	"valkey/internal/vfs"
 	"valkey/server/aof"
+	"valkey/server/persist/core"
 	"valkey/server/repl"
 	rule "valkey/server/setaside/core"
 	"valkey/server/snapshot"
@@ -69,19 +70,29 @@ func examine(fsys vfs.FS, name string) (found snapshotFile) {
 	return found
 }
 
-// made returns the Unix time of the file's snapshot. Unlike modified, it survives a copy of the file.
-func (f snapshotFile) made() int64 {
+func (f snapshotFile) stamp() core.Stamp {
+	made := f.modified.Truncate(time.Second)
 	if unix, err := strconv.ParseInt(f.aux["ctime"], 10, 64); err == nil {
-		return unix
+		made = time.Unix(unix, 0)
 	}
-	return f.modified.Unix()
+	return core.Stamp{Made: made, Modified: f.modified, Bytes: f.bytes}
 }
 
-// copied reports whether the file was modified too long after its snapshot for that to be the end of the save. Its time
-// of modification then says nothing about its data.
-func (f snapshotFile) copied() bool {
-	const slackSeconds, slowestBytesPerSecond = 2, 1 << 20
-	return f.modified.Unix()-f.made() > slackSeconds+f.bytes/slowestBytesPerSecond
+// logged compares the field auxLogged with an AOF of the given base and size.
+func (f snapshotFile) logged(base fingerprint, bytes int64) core.Logged {
+	var loggedBase fingerprint
+	var loggedBytes int64
+	switch _, err := fmt.Sscan(f.aux[auxLogged], &loggedBase, &loggedBytes); {
+	case f.aux[auxLogged] == notLogged:
+		return core.LogWasOff
+	case err != nil:
+		return core.LogUnknown
+	case loggedBase != base:
+		return core.LogHadOtherBase
+	case loggedBytes > bytes:
+		return core.LogWasLonger
+	}
+	return core.LogWasPrefix
 }
 
 // lastWrite returns the replication position of the file's last write. Its ID is empty if the file has no position.
@@ -96,45 +107,16 @@ func (f snapshotFile) continues(id string) bool {
 	return id != "" && slices.ContainsFunc(append(earlierOf(f.aux), f.lastWrite()), isIt)
 }
 
-// dumpAge is how an RDB file relates to the AOF beside it.
-type dumpAge int
-
-const (
-	continued  dumpAge = iota // The AOF has every write of the RDB file.
-	placed                    // The RDB file has older data, but has come into the folder later.
-	maybeNewer                // Only the content can tell.
-)
-
-// ageOf relates dump to the AOF that r has loaded, whose files were log before the load. Positions count before times.
-func (p *preserver) ageOf(dump snapshotFile, log *aof.Files, noted aof.Position) dumpAge {
+// factsOf describes dump and the AOF; see keepNewerDump. It takes the engine lock itself.
+func (p *preserver) factsOf(dump snapshotFile, log *aof.Files, noted aof.Position) core.DumpFacts {
 	last, included := dump.lastWrite(), false
 	p.Hold(func() { included = p.history.Includes(last.ID, last.End) })
 	base := examine(p.fs, log.First)
-	var loggedBase fingerprint
-	var loggedBytes int64
-	fields, _ := fmt.Sscan(dump.aux[auxLogged], &loggedBase, &loggedBytes) // The count shows an error.
-	sameLog := fields == 2 && loggedBase == base.content
-	later := log.Modified
-	if dump.aux[auxLogged] == notLogged { // Only a later base can continue such a file.
-		later = base.modified
+	return core.DumpFacts{
+		Dump: dump.stamp(), Base: base.stamp(), LogModified: log.Modified, Logged: dump.logged(base.content, log.Bytes),
+		Included: included || dump.content == base.content,
+		Ahead:    dump.continues(noted.ID) && (last.ID != noted.ID || last.End > noted.Offset),
 	}
-	// The times of files are coarse. A tie is safe only if the AOF was on during the save.
-	earlier := dump.modified.Before(later) || fields == 2 && dump.modified.Equal(later)
-	predates := earlier && !dump.copied() && !base.copied()
-	switch {
-	case included, dump.content == base.content:
-		return continued
-	case dump.continues(noted.ID) && (last.ID != noted.ID || last.End > noted.Offset),
-		sameLog && loggedBytes > log.Bytes:
-		return maybeNewer
-	case sameLog, predates:
-		return continued
-	case dump.made() >= base.made():
-		return maybeNewer
-	case dump.modified.After(base.modified) && !base.copied():
-		return placed
-	}
-	return continued
 }
 
 // keepNewerDump sets the RDB file aside if it may have writes that the AOF lacks, since the next save replaces it. The
@@ -146,13 +128,13 @@ func (p *preserver) keepNewerDump(ctx context.Context, l *loader, log *aof.Files
 		return nil
 	}
 	dump := examine(p.fs, name)
-	age := p.ageOf(dump, log, noted)
-	if age == placed { // See dumpWarrant.
+	age := p.factsOf(dump, log, noted).Age()
+	if age == core.Placed { // See dumpWarrant.
 		p.log.Warn().Str("file", name).Msg("The RDB file that was put here is not loaded, because appendonly is yes")
 		return nil
 	}
 	var difference error
-	if age == maybeNewer {
+	if age == core.MaybeNewer {
 		difference = l.compareData(ctx, name)
 	}
 	if difference == nil {

@@ -14,6 +14,7 @@ import (
 	"valkey/server/commands/scripting"
 	"valkey/server/engine"
 	"valkey/server/engine/observe"
+	"valkey/server/persist/core"
 	"valkey/server/repl"
 	rule "valkey/server/setaside/core"
 	"valkey/server/snapshot"
@@ -84,7 +85,7 @@ func (s *Storage) Replace(c *Copy) error {
 		s.past.restored = s.past.restored || c.mayFollowRestore(s.history)
 	})
 	err := r.foresee()
-	if err == nil && r.route == inPlace {
+	if err == nil && r.route == core.InPlace {
 		r.Loading() // This keeps the replication link alive while the data is set aside.
 		if err = r.setAside(); err == nil {
 			s.Hold(func() { r.consent, err = s.mayDiscard(r.next) })
@@ -97,7 +98,7 @@ func (s *Storage) Replace(c *Copy) error {
 	if c.Size > 0 {
 		size = fmt.Sprintf("%d bytes", c.Size)
 	}
-	if r.route == byFile {
+	if r.route == core.ByFile {
 		s.log.Info().Str("size", size).Msg("Full sync: the snapshot goes to disk")
 		return r.runByFile()
 	}
@@ -187,9 +188,9 @@ func (r *replacement) beginLoading() {
 	r.endLoading()
 	r.loads = true
 	s.engine.GraceLoad()
-	s.loader.beginLoading(r.Size, !r.begun || r.route == beside && r.SameData)
+	s.loader.beginLoading(r.Size, !r.begun || r.route == core.Beside && r.SameData)
 	s.loader.vetting = !r.begun
-	s.loader.fromFile = r.route == byFile
+	s.loader.fromFile = r.route == core.ByFile
 }
 
 func (r *replacement) endLoading() {
@@ -201,7 +202,7 @@ func (r *replacement) endLoading() {
 
 func (r *replacement) logFailure(err error) {
 	from := "socket"
-	if r.route == byFile {
+	if r.route == core.ByFile {
 		from = "disk"
 	}
 	// Matched by Valkey's tests: the whole text.
@@ -213,7 +214,7 @@ const oldDataStays = "PRIMARY <-> REPLICA sync: the copy cannot be read, the old
 // replacement is the state of one call of Replace.
 type replacement struct {
 	*Copy
-	route route
+	route core.Route
 	next  successor
 	// logged is true if the AOF held all of the old data when the full sync began.
 	logged  bool
@@ -259,7 +260,7 @@ func (r *replacement) run() error {
 		r.logFailure(err)
 	}
 	r.loaded = loaded
-	if err == nil && r.route == beside {
+	if err == nil && r.route == core.Beside {
 		err = r.setAside()
 	}
 	withLog := false
@@ -287,7 +288,7 @@ func (r *replacement) prepare() snapshot.LoadOptions {
 		s.Jobs.Abort(ErrUnwanted)
 	}
 	var into snapshot.Databases = s.store
-	if r.route == beside {
+	if r.route == core.Beside {
 		r.spare = s.store.NewSpareDBs()
 		into = r.spare
 	}
@@ -324,7 +325,7 @@ func (r *replacement) end(err error) error {
 	if err == nil && !r.Wanted() {
 		err = ErrUnwanted
 	}
-	if err == nil && r.route == beside {
+	if err == nil && r.route == core.Beside {
 		r.next.evidence = loadedBeside
 		r.consent, err = s.mayDiscard(r.next)
 	}

@@ -5,41 +5,17 @@ import (
 	"strconv"
 	"strings"
 
-	"valkey/configs"
+	"valkey/server/persist/core"
 	"valkey/server/snapshot"
 	"valkey/store"
 )
 
-// route is the way in which a full sync loads the primary's snapshot into memory.
-type route int
-
-const (
-	byFile  route = iota // Store the snapshot on disk and check it, then drop the old data and load it.
-	beside               // Load the snapshot from the socket into a second set of databases, then swap.
-	inPlace              // Drop the old data, then load the snapshot from the socket.
-)
-
-// routeOf picks how a full sync loads its snapshot: as repl-diskless-load asks, unless that would drop the current data
-// for a snapshot that may fail to load.
-func (s *Storage) routeOf(c *Copy) route {
-	switch s.config.ReplDisklessLoad {
-	case configs.DisklessLoadDisabled:
-		return byFile
-	case configs.DisklessLoadOnEmptyDB:
-		if s.hasNothingToLose() {
-			return inPlace
-		}
-		return byFile
-	case configs.DisklessLoadFlush:
-		if s.hasNothingToLose() || !s.doubts(c.Head) {
-			return inPlace
-		}
-	case configs.DisklessLoadSwapDB:
+// routeOf picks how a full sync loads its snapshot.
+func (s *Storage) routeOf(c *Copy) core.Route {
+	facts := core.SyncFacts{
+		Setting: s.config.ReplDisklessLoad, HasData: !s.hasNothingToLose(), CanSwap: s.loadsBeside() && !s.crowded,
 	}
-	if s.loadsBeside() && !s.crowded {
-		return beside
-	}
-	return byFile
+	return facts.Route(func() bool { return s.doubts(c.Head) })
 }
 
 // doubts reports whether a snapshot with header h may fail to load, or is meant to repair a replicated command that

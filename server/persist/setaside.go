@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"valkey/internal/datafile"
+	"valkey/server/persist/core"
 	"valkey/server/repl"
 	"valkey/server/setaside"
 	rule "valkey/server/setaside/core"
@@ -169,13 +170,13 @@ func (r *replacement) reserve(room *rule.Room) {
 		if c.Appendonly || len(c.Save) > 0 {
 			room.Successor = cmp.Or(r.loaded.Bytes, r.Size, int64(r.Head.UsedBytes))
 		}
-		room.Unwritten = r.route != byFile || c.Appendonly && !(c.AofUseRdbPreamble && r.Head.Version.Native())
+		room.Unwritten = r.route != core.ByFile || c.Appendonly && !(c.AofUseRdbPreamble && r.Head.Version.Native())
 		if c.Appendonly {
 			room.OldFiles = s.aof.Status().Size
 			// The AOF grows until a rewrite is due, and stays until that has written a new base.
 			grown := room.Successor + room.Successor/100*min(c.AutoAofRewritePercentage, growthMax)
 			room.Peak = max(grown, c.AutoAofRewriteMinSize) + room.Successor
-			if len(c.Save) > 0 && r.route != byFile { // A received file is on the disk already.
+			if len(c.Save) > 0 && r.route != core.ByFile { // A received file is on the disk already.
 				room.Peak += room.Successor
 			}
 		}
