@@ -41,13 +41,16 @@ linters:
             - $gostd
             - go/ # $gostd loses this folder once a module's name begins with "go."
             - valkey/
+            - filippo.io/age # encrypts archives
             - github.com/anishathalye/porcupine # checks histories
             - github.com/blevesearch/snowballstem # stems words
             - github.com/chromedp # drives a browser for the sentinel's page
             - github.com/cockroachdb/datadriven # scripts as tests
             - github.com/HdrHistogram # keeps latencies as Valkey's tool does
             - github.com/itchyny/timefmt-go # strftime and strptime
+            - github.com/johannesboyne/gofakes3 # plays S3
             - github.com/klauspost/compress # Zstandard
+            - github.com/minio/minio-go # the client of S3
             - github.com/ory/dockertest # fleets in containers
             - github.com/pierrec/lz4 # the frames of LZ4
             - github.com/redis/go-redis # plays a client
@@ -71,6 +74,11 @@ linters:
               desc: a logger is passed in (zerolog)
             - pkg: math/rand$
               desc: math/rand/v2 with a seed that the caller gives
+        archive:
+          files: ["!${config-path}/{archive,testenv}/**", "!${config-path}/cmd/valkey-archive/**"]
+          deny:
+            - {pkg: filippo.io/age, desc: only valkey-archive links it}
+            - {pkg: github.com/minio/minio-go, desc: only valkey-archive links it}
         commandline:
           files: ["!${config-path}/cmd/**", "!${config-path}/cli/subcommands/**"]
           deny:
@@ -99,6 +107,7 @@ linters:
             - {pkg: github.com/anishathalye/porcupine, desc: it serves tests}
             - {pkg: github.com/chromedp, desc: it serves tests}
             - {pkg: github.com/cockroachdb/datadriven, desc: it serves tests}
+            - {pkg: github.com/johannesboyne/gofakes3, desc: it serves tests}
             - {pkg: github.com/ory/dockertest, desc: it serves tests}
             - {pkg: github.com/redis/go-redis, desc: it plays a client in tests and demos}
             - {pkg: github.com/valkey-io/valkey-go, desc: it plays a client in tests and demos}

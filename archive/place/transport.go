@@ -1,0 +1,99 @@
+package place
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"time"
+)
+
+// newTransport trusts the authorities in a file, or else the system's. It speaks HTTP/1.1 only, so that a request that
+// stalls takes its connection with it.
+func newTransport(authoritiesFile string) (http.RoundTripper, error) {
+	config := &tls.Config{}
+	if authoritiesFile != "" {
+		authorities, err := os.ReadFile(authoritiesFile)
+		if err != nil {
+			return nil, fmt.Errorf("cannot read AWS_CA_BUNDLE: %w", err)
+		}
+		config.RootCAs = x509.NewCertPool()
+		if !config.RootCAs.AppendCertsFromPEM(authorities) {
+			return nil, fmt.Errorf("AWS_CA_BUNDLE names %s, which has no certificate", authoritiesFile)
+		}
+	}
+	return watchdog{&http.Transport{
+		Proxy:               http.ProxyFromEnvironment,
+		DialContext:         (&net.Dialer{Timeout: silenceMax}).DialContext,
+		TLSClientConfig:     config,
+		TLSHandshakeTimeout: silenceMax,
+		MaxIdleConnsPerHost: idleConnectionsMax,
+		IdleConnTimeout:     idleTimeMax,
+		DisableCompression:  true,
+	}}, nil
+}
+
+// watchdog ends requests that make no progress. One that does may take any time.
+type watchdog struct{ next http.RoundTripper }
+
+func (w watchdog) RoundTrip(request *http.Request) (*http.Response, error) {
+	patience := patienceFor(request)
+	ctx, cancel := context.WithCancelCause(request.Context())
+	alarm := time.AfterFunc(patience, func() { cancel(fmt.Errorf("the service was silent for %v", patience)) })
+	defer alarm.Stop()
+	request = request.WithContext(ctx)
+	if request.Body != nil && request.Body != http.NoBody {
+		request.Body = sentBody{ReadCloser: request.Body, alarm: alarm, patience: patience}
+	}
+	response, err := w.next.RoundTrip(request)
+	if err != nil {
+		cancel(nil)
+		return nil, err
+	}
+	response.Body = receivedBody{body: response.Body, alarm: alarm, patience: patience, cancel: cancel}
+	return response, nil
+}
+
+// patienceFor allows for the service's work before it answers: a second for each megabyte to store, and more for a
+// POST, which joins parts or deletes many objects.
+func patienceFor(request *http.Request) time.Duration {
+	if request.Method == http.MethodPost && request.ContentLength > 0 {
+		return 6 * silenceMax
+	}
+	return silenceMax + time.Duration(request.ContentLength>>20)*time.Second
+}
+
+// sentBody postpones the alarm whenever the connection has room for more.
+type sentBody struct {
+	io.ReadCloser
+	alarm    *time.Timer
+	patience time.Duration
+}
+
+func (b sentBody) Read(p []byte) (int, error) {
+	b.alarm.Reset(b.patience)
+	return b.ReadCloser.Read(p)
+}
+
+// receivedBody sets the alarm only during a read, since its reader may be busy for long.
+type receivedBody struct {
+	body     io.ReadCloser
+	alarm    *time.Timer
+	patience time.Duration
+	cancel   context.CancelCauseFunc
+}
+
+func (b receivedBody) Read(p []byte) (int, error) {
+	b.alarm.Reset(b.patience)
+	defer b.alarm.Stop()
+	return b.body.Read(p)
+}
+
+func (b receivedBody) Close() error {
+	defer b.cancel(nil)
+	return b.body.Close()
+}
