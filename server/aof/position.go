@@ -128,6 +128,9 @@ func (l *Log) note(full bool) {
 	n.full = full || setChanged || n.at.ID != n.written.ID || n.at.DB != n.written.DB || n.at.Source != n.written.Source ||
 		n.bytes >= noteFullEvery
 	before := len(l.mu.buf)
+	if l.stamps && n.written.Source.Heard != 0 && n.at.Source.Heard == 0 {
+		l.stamp() // A promotion ends a replica's silence (see silence.go), and the next write may come much later.
+	}
 	b, prefix := l.mu.buf, notePrefix
 	if n.at.strict() {
 		prefix = strictNotePrefix
