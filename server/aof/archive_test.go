@@ -94,14 +94,17 @@ func TestStateAtATime(t *testing.T) {
 func TestSilenceOfAReplica(t *testing.T) {
 	// A number stands for a note of a replica that has heard its primary at that time, and 0 for one of a primary.
 	for log, want := range map[string]int64{
-		"A,10,12,#TS:30,B,30":    12,
-		"A,10,12,30,#TS:30,B,30": 12,
-		"A,10,12":                12,
-		"A,0,#TS:30,B,30":        10,
-		"A,10,19,#TS:21,B,21":    0,
-		"A,10,25,#TS:30,B,30":    0,
-		"A,10,19,21,23,25":       0,
-		"A,0,#TS:30,B,0":         0,
+		"A,10,12,#TS:30,B,30":         12,
+		"A,10,12,30,#TS:30,B,30":      12,
+		"A,10,12":                     12,
+		"A,0,#TS:30,B,30":             10,
+		"A,10,19,#TS:21,B,21":         0,
+		"A,10,25,#TS:30,B,30":         0,
+		"A,10,19,21,23,25":            0,
+		"A,10,12,#TS:25,0,#TS:30,B,0": 12,
+		"A,10,12,#TS:15,0,#TS:30,B,0": 0,
+		"A,0,#TS:30,0,30,B,30":        10,
+		"A,0,#TS:30,B,0":              0,
 	} {
 		const first = "#TS:10\r\n"
 		content := []byte(first)

@@ -35,6 +35,8 @@ type Stamp struct {
 	Unix int64
 	// Before is how many commands of the batch precede the stamp.
 	Before int
+	// notes is how many notes of the batch precede it.
+	notes int
 }
 
 // FormatError reports bytes in an AOF file that are neither a command nor an annotation.
@@ -186,7 +188,7 @@ func (r *Reader) parse(b *Batch) error {
 				r.noteEnd = r.offset + int64(at)
 				b.Notes = append(b.Notes, Note{pos, len(b.Commands), r.noteEnd})
 			} else if unix, ok := parseNumber(line, stampPrefix); ok {
-				b.Stamps = append(b.Stamps, Stamp{unix, len(b.Commands)})
+				b.Stamps = append(b.Stamps, Stamp{unix, len(b.Commands), len(b.Notes)})
 			} else if size, ok := parseNumber(line, basePrefix); ok {
 				r.baseBytes = cmp.Or(r.baseBytes, size)
 			}

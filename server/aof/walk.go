@@ -132,15 +132,14 @@ func (p Extent) Aux() map[string]string {
 
 // batch walks over b, and reports whether the walk continues.
 func (w *walk) batch(b *Batch) bool {
-	stamps, notes := b.Stamps, b.Notes
+	stamps, noted := b.Stamps, 0
 	for i := 0; i <= len(b.Commands); i++ {
-		for ; len(notes) > 0 && notes[0].Before == i; notes = notes[1:] {
-			w.contact.note(&notes[0])
-		}
 		for ; len(stamps) > 0 && stamps[0].Before == i; stamps = stamps[1:] {
+			w.contact.pass(b.Notes[noted:stamps[0].notes])
+			noted = stamps[0].notes
 			if stamps[0].Unix > w.until {
 				w.stoppedAt = stamps[0].Unix
-				w.contact.follows = w.contact.last != 0 || len(notes) > 0 && notes[0].Source.Heard != 0
+				w.contact.lookAhead(b.Notes[noted:], i)
 				return false
 			}
 			w.stamp = stamps[0].Unix
@@ -149,6 +148,7 @@ func (w *walk) batch(b *Batch) bool {
 			w.command(&b.Commands[i])
 		}
 	}
+	w.contact.pass(b.Notes[noted:])
 	return true
 }
 

@@ -182,7 +182,9 @@ var rooms = []room{
 		"frontend/web", "sentinel/ledger", "sentinel/monitor", "sentinel/warning",
 	}},
 	{path: "quorum", floor: 5, may: []string{"quorum/core", "quorum/core/wire", "internal/vfs", "internal/memnet"}},
-	{path: "server/aof", floor: 3, may: []string{"store/...", "frontend/resp", "internal/vfs", "internal/datafile"}},
+	{path: "server/aof", floor: 3, may: []string{
+		"store/...", "frontend/resp", "frontend/syncset", "internal/vfs", "internal/datafile",
+	}},
 	{path: "server/lua", floor: 3, may: []string{}, pure: true},
 	{path: "server/search/offheap", floor: 0, may: []string{}, pure: true},
 	{path: "server/search/vector", floor: 1, may: []string{"server/search/offheap"}, pure: true},

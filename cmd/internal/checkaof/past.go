@@ -245,8 +245,9 @@ func (p *past) atTime(archive *aof.Archive) (aof.Point, error) {
 	}
 	p.say("Going back to the end of the second %s.", aof.FormatTime(at.Unix()))
 	if point.SilentSince != 0 {
-		p.say("Warning: this server had not heard from its primary since %s, so the dump may lack later writes. Use the "+
-			"AOF of the server that was the primary then.", aof.FormatTime(point.SilentSince))
+		p.say("Warning: this server had not heard from a primary since %s. Unless it was the primary itself at the "+
+			"chosen time, the dump may lack later writes: use the AOF of the server that was.",
+			aof.FormatTime(point.SilentSince))
 	}
 	for _, f := range flushes {
 		p.say("That is after the %s: see --before-flush.", describe(f))
