@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"valkey/cli/client"
 	"valkey/cli/dumps"
 	"valkey/cli/remote"
 	"valkey/frontend/resp"
@@ -18,7 +19,10 @@ import (
 // empty payload stands for a missing key.
 //
 // WATCH would not do for many keys: one client's write would cancel them all, and a cluster needs an EXEC per slot.
-const swapScript = `local call, checks, missed = redis.call, ARGV[1] ~= '', {}
+//
+// The script also runs on a full server, where it may be the cure. checkRoom keeps it from growing the data there.
+const swapScript = `#!lua flags=allow-oom
+local call, checks, missed = redis.call, ARGV[1] ~= '', {}
 for i, key in ipairs(KEYS) do
   local old, new = ARGV[4*i-2], ARGV[4*i]
   if checks and ((call('DUMP', key) or '') ~= old or old ~= '' and call('PEXPIRETIME', key) ~= ARGV[4*i-1]+0) then
@@ -139,6 +143,9 @@ func (t *keyTarget) swap(changes []keyChange, checks bool, done *Counts) (missed
 				continue
 			}
 			made, err := t.swapLarge(&keys[0], checks)
+			if client.Code("OOM").In(remote.Refusal(err)) {
+				err = fmt.Errorf("%s is too full to replace a large value: raise maxmemory first", t.Node)
+			}
 			if err != nil {
 				return missed, fmt.Errorf("the key %.200q: %w", keys[0].key, err)
 			}

@@ -58,10 +58,11 @@ func (t *keyTarget) enter(db int) error {
 
 // checkRoom fails if growing by so many bytes would take the primary over maxmemory, according to its last INFO.
 func (t *keyTarget) checkRoom(bytes int64) error {
-	limit := t.Info.Int("maxmemory")
-	if free := max(limit-t.Node.CountedMemory(), 0); limit > 0 && bytes > free {
+	limit, used := t.Info.Int("maxmemory"), t.Node.CountedMemory()
+	if free := max(limit-used, 0); limit > 0 && bytes > free {
 		return fmt.Errorf("%s needs about %s more, and has %s left before it evicts keys or refuses writes: raise "+
-			"maxmemory, or restore fewer keys", t.Node, report.Size(bytes), report.Size(free))
+			"maxmemory above %s, or restore fewer keys", t.Node, report.Size(bytes), report.Size(free),
+			report.Size(used+bytes))
 	}
 	return nil
 }

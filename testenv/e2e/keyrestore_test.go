@@ -190,6 +190,30 @@ func TestRestoreKeysRefusesBeforeItChangesAnything(t *testing.T) {
 	u.refuses("damaged", u.dump, "--keys", "small")
 }
 
+func TestKeyRestoreOnAFullServer(t *testing.T) {
+	t.Parallel()
+	u := newUndoer(t)
+	u.Do("MSET", "bloated", "good", "cut", strings.Repeat("x", 5000))
+	u.Do("SAVE")
+	u.Do("MSET", "bloated", strings.Repeat("x", 5000), "cut", "bad", "big", strings.Repeat("x", 1<<20))
+	u.Do("CONFIG", "SET", "maxmemory", 1)
+	u.refuses("raise maxmemory", u.dump, "--keys", "cut")
+	u.restores("1 overwritten, 1 deleted", u.dump, "--keys", "b*", "--delete-extra")
+	kept(t, u.Do("GET", "bloated"), "good")
+}
+
+func TestKeyRestoreNamesTheRemedyIfTheServerFillsUp(t *testing.T) {
+	t.Parallel()
+	u, large := newUndoer(t), strings.Repeat("x", 100<<10)
+	u.Do("MSET", "a", "good", "b", "good")
+	u.Do("SAVE")
+	u.Do("MSET", "a", large, "b", large)
+	out := u.meddle(func(int, *exec.Cmd) { u.Do("CONFIG", "SET", "maxmemory", 1) })
+	if !strings.Contains(out, "raise maxmemory") {
+		t.Error(out)
+	}
+}
+
 // meddle restores all keys through a proxy, which calls before ahead of each command that replaces keys. It returns the
 // task's output.
 func (u *undoer) meddle(before func(round int, task *exec.Cmd)) string {

@@ -303,7 +303,7 @@ var rooms = []room{
 		"internal/datafile",
 	}},
 	{path: "cli/keyrestore", floor: 4, may: []string{
-		"cli/dumps", "cli/remote", "cli/report", "cli/sentinels", "frontend/resp", "store/...",
+		"cli/client", "cli/dumps", "cli/remote", "cli/report", "cli/sentinels", "frontend/resp", "store/...",
 	}},
 	{path: "cli/clusters", floor: 4, may: []string{
 		"cli/client", "cli/options", "cli/reply", "cli/clusternodes", "frontend/resp", "internal/vfs", "internal/datafile",
