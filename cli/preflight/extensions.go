@@ -3,6 +3,7 @@ package preflight
 import (
 	"fmt"
 	"maps"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -27,13 +28,46 @@ func readModules(n *remote.Node) (map[string]string, error) {
 var Functions = Aspect{"functions", readFunctions, withRemedy("send FUNCTION LOAD REPLACE or FUNCTION DELETE to " +
 	"every primary, also to those without slots")}
 
+// libraryItem precedes a library's name in the items of Functions.
+const libraryItem = "function library "
+
 func readFunctions(n *remote.Node) (map[string]string, error) {
 	list, err := n.Repeatable("FUNCTION", "LIST", "WITHCODE")
 	libraries := map[string]string{}
 	for _, library := range sentinels.Rows(list) {
-		libraries["function library "+library["library_name"]] = strings.TrimSpace(library["library_code"])
+		libraries[libraryItem+library["library_name"]] = strings.TrimSpace(library["library_code"])
 	}
 	return libraries, err
+}
+
+// RestoredFunctions names the libraries that change if one shard's primary is given a dump. codes has the dump's
+// libraries by their names.
+func RestoredFunctions(primary *remote.Node, codes map[string]string) (f Findings) {
+	present, err := readFunctions(primary)
+	if err != nil {
+		f.note("the shard gets the file's functions, which cannot be compared with its own: %v", err)
+		return f
+	}
+	var changes []string
+	for name, code := range codes {
+		item := libraryItem + name
+		switch own, has := present[item]; {
+		case !has:
+			changes = append(changes, "adds the "+item)
+		case own != strings.TrimSpace(code):
+			changes = append(changes, "changes the "+item)
+		}
+		delete(present, item)
+	}
+	for item := range present {
+		changes = append(changes, "deletes the "+item)
+	}
+	if len(changes) > 0 {
+		slices.Sort(changes)
+		f.doubt("on this shard alone, the restore %s: add --keys '*' --delete-extra to keep the present functions, or "+
+			"give all shards the same ones afterwards", strings.Join(changes, ", "))
+	}
+	return f
 }
 
 // Indexes are the search indexes, aliases and word lists in the databases that model uses.

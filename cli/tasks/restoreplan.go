@@ -9,6 +9,7 @@ import (
 
 	"valkey/cli/dumps"
 	"valkey/cli/keyrestore"
+	"valkey/cli/preflight"
 	"valkey/cli/remote"
 	"valkey/cli/report"
 	"valkey/internal/slot"
@@ -48,6 +49,13 @@ func planRestore(ctx context.Context, r *runner, args []string) (_ *plan, err er
 		subject = s.scope.String()
 	}
 	p := s.plan(subject)
+	if s.scope.alone {
+		libraries, err := b.Libraries(ctx, s.uploads[0].input)
+		if err != nil {
+			return nil, err
+		}
+		p.caution(preflight.RestoredFunctions(s.shards[0].primary, libraries))
+	}
 	p.title = fmt.Sprintf("Restore %s from %s (%s, taken at %s)", subject, b.Name, contents, b.Parts[0].Taken())
 	p.healthy = func() error {
 		return every(those(s.uploads, func(u *upload) bool { return p.covers(u.fleet.name) }), s.checkShard)

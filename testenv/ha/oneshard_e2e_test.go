@@ -42,10 +42,25 @@ func TestRestoreOfOneShard(t *testing.T) {
 		}
 	}
 	name, folder := second.Name(), t.TempDir()
+	load := func(library, result string) {
+		op.ask(owners["a"], "FUNCTION", "LOAD", "REPLACE",
+			"#!lua name="+library+"\nserver.register_function('"+library+"', function() return "+result+" end)")
+	}
+	for _, library := range []string{"same", "edited", "retired"} {
+		load(library, "1")
+	}
 	setAll("saved")
 	op.succeeds("backup", "all.rdb")
 	op.succeeds("backup", "own.rdb", "--shard", name)
 	op.check(exec.CommandContext(t.Context(), op.cli, "--cluster", "backup", owners["a"].Addr, folder).Run())
+
+	load("edited", "2")
+	load("recent", "1")
+	op.ask(owners["a"], "FUNCTION", "DELETE", "retired")
+	for _, file := range []string{"all.rdb", "own.rdb", folder} {
+		op.prints("restore adds the function library retired, changes the function library edited, deletes the function "+
+			"library recent:", "restore", file, "--shard", name, "--dry-run")
+	}
 
 	restores("abc", "--primary-name", name, "restore", "all.rdb")
 	setAll("later")
