@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"math"
 	"path/filepath"
 
@@ -16,25 +17,31 @@ import (
 // recoverDatabases is how many databases an AOF under recovery may use. An unused database costs only a pointer.
 const recoverDatabases = "65536"
 
-// Recover replays an append-only file up to point, and writes the chosen keys to the RDB file dump. renames are
-// the rename-command lines of the server that wrote it.
-func Recover(
-	point aof.Point, keys persist.KeyPattern, dump, version string, renames ...configs.Rename,
-) (persist.Recovered, error) {
+// Recover replays an append-only file or a stream, and writes the chosen keys to an RDB file. renames are the
+// rename-command lines of the server that wrote it.
+func Recover(want persist.Recovery, version string, renames ...configs.Rename) (persist.Recovered, error) {
 	try := func(sifts bool, loglevel string) (persist.Recovered, error) {
-		s, err := newRecovering(filepath.Dir(dump), version, loglevel, renames...)
+		s, err := newRecovering(filepath.Dir(cmp.Or(want.Dump, "/")), version, loglevel, renames...)
 		if err != nil {
 			return persist.Recovered{}, err
 		}
-		defer s.stop()
-		return s.storage.Recoverer().Recover(persist.Recovery{Point: point, Keys: keys, Sifts: sifts, Dump: dump})
+		defer s.endRecovery()
+		want.Sifts = sifts
+		return s.storage.Recoverer().Recover(want)
 	}
-	if keys != nil && len(renames) == 0 { // Sifting knows some commands by their usual names.
+	if want.Keys != nil && len(renames) == 0 { // Sifting knows some commands by their usual names.
 		if got, err := try(true, "nothing"); err == nil {
 			return got, nil
 		}
 	}
 	return try(false, "warning") // This also reports any real fault that the first try has met.
+}
+
+// endRecovery frees the data, since the process may go on to another recovery.
+func (s *Server) endRecovery() {
+	s.stop()
+	s.workers.running.Wait()
+	_ = s.Close() // The result is complete.
 }
 
 // Replay replays an append-only file up to point, only to find out whether it loads.

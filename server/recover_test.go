@@ -13,6 +13,7 @@ import (
 	"valkey/server"
 	"valkey/server/aof"
 	"valkey/server/cluster/slotmap"
+	"valkey/server/persist"
 	"valkey/testenv"
 )
 
@@ -36,7 +37,7 @@ func recovered(t *testing.T, dir string) (output string, err error) {
 	defer out.Close()
 	defer func(stdout *os.File) { os.Stdout = stdout }(os.Stdout)
 	os.Stdout = out
-	_, failure := server.Recover(flush.Before, nil, filepath.Join(dir, "dump.rdb"), "9.1.2")
+	_, failure := server.Recover(persist.Recovery{Point: flush.Before, Dump: filepath.Join(dir, "dump.rdb")}, "9.1.2")
 	text, err := os.ReadFile(out.Name())
 	if err != nil {
 		t.Fatal(err)

@@ -32,10 +32,13 @@ type Recovered struct {
 // Recovery says which data Recover saves, and where.
 type Recovery struct {
 	Point aof.Point
-	Keys  KeyPattern
+	// Stream, unless nil, takes the place of the files of Point.
+	Stream Stream
+	Keys   KeyPattern
 	// Sifts leaves all other keys out of the replay too. Recover then fails if that might change the result.
 	Sifts bool
-	Dump  string
+	// Dump is "" to only count the keys.
+	Dump string
 }
 
 // Recoverer turns AOFs into dumps. Its methods take the engine lock themselves.
@@ -65,6 +68,9 @@ func (c *Recoverer) Recover(want Recovery) (got Recovered, err error) {
 		unserved := c.leaveOut(routing.RecoveryOf(&c.engine.Parts).ReleaseHidden())
 		got = c.count()
 		got.Unserved = unserved
+		if want.Dump == "" {
+			return
+		}
 		o := c.recoveredOptions(want.Dump)
 		o.Aux = append(o.Aux, aux...)
 		// If a release before 0.5.0 may have written the AOF last, omit these fields. The dump then looks like that
@@ -114,6 +120,9 @@ func (c *Recoverer) Replay(point aof.Point) error {
 }
 
 func (c *Recoverer) replayTo(want Recovery) (*authorship, error) {
+	if want.Stream != nil {
+		return c.replayStream(want)
+	}
 	point := want.Point
 	a := newAuthorship(c.config, func(summing bool) aof.Authors { return aof.FindAuthors(point.Log, summing) })
 	first := &replay{replayer: c.replayer, locked: c.Hold, authorship: a}

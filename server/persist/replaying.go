@@ -178,7 +178,7 @@ func (r *replay) content(f vfs.File, p aof.Sized, last bool) error {
 		r.log.Warn().Err(err).Msg("Cannot read an AOF file")
 		return err
 	}
-	valid, err := r.commands(p, in, offset)
+	valid, err := r.commands(p.Name, in.Next, offset)
 	r.checkpoint.end = valid
 	r.notedBase = in.BaseBytes()
 	if m := in.Mismatch(); m != nil {
@@ -232,14 +232,23 @@ func (r *replay) preamble(f vfs.File, p aof.Sized) (offset int64, err error) {
 	} else {
 		r.log.Info().Msg("Loading the AOF's base snapshot")
 	}
+	if offset, err = r.base(io.NewSectionReader(f, 0, p.Size), p.Size); err != nil {
+		r.log.Warn().Str("file", p.Name).Msg("Cannot load the AOF: its base snapshot is unreadable")
+	} else if old {
+		r.log.Info().Msg("Replaying the commands after the snapshot")
+	}
+	return offset, err
+}
+
+// base loads the snapshot at the start of from, and returns its length.
+func (r *replay) base(from io.Reader, size int64) (int64, error) {
 	how := load{into: r.store, locked: r.locked, quit: r.quit, before: r.before, keepExpired: true, runs: true}
-	o := r.loader.loadOptions(io.NewSectionReader(f, 0, p.Size), p.Size, how)
+	o := r.loader.loadOptions(from, size, how)
 	if r.sieve != nil {
 		o.Only, o.Run = r.sieve.keys.has, nil // A command between the keys may need any of them.
 	}
 	loaded, err := r.loader.loadStream(o)
 	if err != nil {
-		r.log.Warn().Str("file", p.Name).Msg("Cannot load the AOF: its base snapshot is unreadable")
 		return 0, err
 	}
 	r.locked(func() { err = r.loader.replaceRest(loaded) })
@@ -248,9 +257,6 @@ func (r *replay) preamble(f vfs.File, p aof.Sized) (offset int64, err error) {
 	}
 	r.authorship.base = writerOf(loaded.Aux)
 	r.earlier = earlierOf(loaded.Aux)
-	if old {
-		r.log.Info().Msg("Replaying the commands after the snapshot")
-	}
 	return loaded.Bytes, nil
 }
 
@@ -260,13 +266,13 @@ type decoded struct {
 	err   error
 }
 
-// commands executes the commands in the AOF file p, starting at offset. valid is the end of the last whole command or
+// commands executes the commands that next reads, starting at offset. valid is the end of the last whole command or
 // transaction, to which the file can be cut back if its end is incomplete.
-func (r *replay) commands(p aof.Sized, in *aof.PartReader, offset int64) (valid int64, err error) {
+func (r *replay) commands(file string, next func(*aof.Batch) error, offset int64) (valid int64, err error) {
 	full, free := make(chan decoded, replayBatches), make(chan *aof.Batch, replayBatches+2)
 	quit := make(chan struct{})
 	// The goroutine ends at the end of this AOF file or when quit is closed, and the deferred function waits for it.
-	go decode(in, full, free, quit)
+	go decode(next, full, free, quit)
 	defer func() {
 		close(quit)
 		for range full { // Wait until decode has closed the channel.
@@ -318,7 +324,7 @@ func (r *replay) commands(p aof.Sized, in *aof.PartReader, offset int64) (valid 
 		}
 		ended := errors.Is(d.err, io.EOF)
 		if r.client.Multi != nil && (ended || errors.Is(d.err, aof.ErrTruncated)) {
-			r.log.Warn().Str("file", p.Name).Msg("The AOF ends inside a transaction, which is left out")
+			r.log.Warn().Str("file", file).Msg("The AOF ends inside a transaction, which is left out")
 			return beforeMulti, aof.ErrTruncated
 		}
 		if ended {
@@ -329,7 +335,7 @@ func (r *replay) commands(p aof.Sized, in *aof.PartReader, offset int64) (valid 
 }
 
 // decode parses batches and sends them on full, until the part ends or quit is closed. It reuses the batches in free.
-func decode(in *aof.PartReader, full chan<- decoded, free <-chan *aof.Batch, quit <-chan struct{}) {
+func decode(next func(*aof.Batch) error, full chan<- decoded, free <-chan *aof.Batch, quit <-chan struct{}) {
 	defer close(full)
 	for {
 		d := decoded{}
@@ -338,7 +344,7 @@ func decode(in *aof.PartReader, full chan<- decoded, free <-chan *aof.Batch, qui
 		default:
 			d.batch = new(aof.Batch)
 		}
-		d.err = in.Next(d.batch)
+		d.err = next(d.batch)
 		select {
 		case full <- d:
 		case <-quit:

@@ -19,6 +19,7 @@ import (
 	"valkey/internal/vfs"
 	"valkey/server"
 	"valkey/server/aof"
+	"valkey/server/persist"
 )
 
 // pastFlags are the options that list or recover earlier states of an AOF, without changing anything in its folder.
@@ -174,7 +175,7 @@ func (p *past) writeDump(archive *aof.Archive) error {
 		return err
 	}
 	syscall.Umask(0o077) // The dump holds all data, and is outside the server's protected folder.
-	got, err := server.Recover(point, p.keys, dump, p.version, p.renames...)
+	got, err := server.Recover(persist.Recovery{Point: point, Keys: p.keys, Dump: dump}, p.version, p.renames...)
 	if err != nil {
 		return err
 	}
