@@ -47,6 +47,9 @@ func (d *Dump) Taken() string {
 	return time.Unix(seconds, 0).Format("2006-01-02 15:04:05 MST")
 }
 
+// HasSlotMap reports whether the dump is that of a strict cluster's shard.
+func (d *Dump) HasSlotMap() bool { return d.Head[rdb.AuxSlotMap] != "" }
+
 // Memory estimates the bytes that the keys take when they are loaded.
 func (d *Dump) Memory() int64 { return max(sentinels.Row(d.Head).Int("used-mem"), d.Bytes) }
 

@@ -48,7 +48,7 @@ func (w *Workspace) FetchMerged(
 			return err
 		}
 	}
-	return w.merge(ctx, parts, to)
+	return w.Merge(ctx, parts, to)
 }
 
 // fetchAll downloads a dump from each server to a scratch file in folder. It fetches several at once, since each may
@@ -83,9 +83,9 @@ func (w *Workspace) fetchAll(ctx context.Context, servers []*remote.Node, folder
 	return all, nil
 }
 
-// merge writes one dump with each part's keys in the slots that the part owns, and the functions of all parts. It fails
+// Merge writes one dump with each part's keys in the slots that the part owns, and the functions of all parts. It fails
 // before writing anything unless the parts cover every slot exactly once.
-func (w *Workspace) merge(ctx context.Context, parts []Fetched, to io.Writer) error {
+func (w *Workspace) Merge(ctx context.Context, parts []Fetched, to io.Writer) error {
 	b := &Backup{files: w}
 	for _, part := range parts {
 		d := &Part{Input: part.Input}

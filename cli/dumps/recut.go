@@ -117,7 +117,10 @@ func (b *Backup) beginCut(to io.Writer, slots *slot.Set, sources []*Part) (*cut,
 		out: rdb.NewSealer(to, rdb.SealOptions{Version: version, Checksum: true}),
 	}
 	var head rdb.Draft
-	for _, name := range []string{"valkey-ver", "redis-ver", "ctime", rdb.AuxIndexes, rdb.AuxOpaqueTypes} {
+	for _, name := range []string{
+		"valkey-ver", "redis-ver", "ctime", "point-in-time", rdb.AuxIndexes, rdb.AuxOpaqueTypes, rdb.AuxPartial,
+		rdb.AuxPattern,
+	} {
 		if value := sources[0].Head[name]; value != "" {
 			head.Aux(name, value)
 		}
@@ -142,7 +145,7 @@ func (c *cut) fill(ctx context.Context, sources []*Part) error {
 
 // memoryOf estimates the memory that d's keys in slots take when loaded.
 func (d *Part) memoryOf(slots *slot.Set) int64 {
-	if d.slotBytes == nil { // merge uses whole dumps, so slot sizes are not measured.
+	if d.slotBytes == nil { // Merge uses whole dumps, so slot sizes are not measured.
 		return d.Memory()
 	}
 	var share, all int64

@@ -59,7 +59,7 @@ func planKeyRestore(ctx context.Context, r *runner, name string) (_ *plan, err e
 		if r.opts.fromSetAside {
 			return k.openSetAside(ctx, name)
 		}
-		return r.files.OpenBackup(ctx, name, k.scratch)
+		return r.openBackup(ctx, name, k.scratch)
 	}
 	if err := k.job.Compare(ctx, open); err != nil {
 		return nil, err

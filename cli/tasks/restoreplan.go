@@ -27,7 +27,7 @@ func planRestore(ctx context.Context, r *runner, args []string) (_ *plan, err er
 	if s.places, err = choosePlaces(r, name, extension); err != nil {
 		return nil, err
 	}
-	b, err := r.files.OpenBackup(ctx, name, s.scratch)
+	b, err := r.openBackup(ctx, name, s.scratch)
 	if err != nil {
 		return nil, err
 	}
@@ -64,7 +64,10 @@ func planRestore(ctx context.Context, r *runner, args []string) (_ *plan, err er
 	if !r.dir.onBus() && len(s.pauses) < len(s.uploads) {
 		p.doubt(noMajority + ", so failovers are not paused, and a newer primary would undo the restore")
 	}
-	return p, nil
+	if r.shell.Archived.Users != "" {
+		err = s.planUsers(p)
+	}
+	return p, err
 }
 
 // matchSlots checks that the backup suits the shards. It narrows the restore to the shard that --primary-name names, if

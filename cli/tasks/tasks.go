@@ -27,6 +27,8 @@ type Shell struct {
 	SharedPassword bool
 	// Narrowed is set if the command line has -n or --pattern, which an operator may expect to limit a restore.
 	Narrowed bool
+	// Archived is zero unless valkey-archive runs the task.
+	Archived Archived
 
 	In        io.Reader
 	Out, Errs io.Writer
