@@ -16,7 +16,7 @@ const floorT = 100
 const harness = "testenv"
 
 // floorMain is the import layer ("floor") of the main packages in cmd.
-const floorMain = 9
+const floorMain = 10
 
 // room is a package, or a tree of packages, with the rules for what it may import. Rooms are stacked in numbered floors
 // (layers), and imports go downwards. ARCHITECTURE.md draws the same picture.
@@ -317,6 +317,10 @@ var rooms = []room{
 	}},
 	{path: "cli/...", floor: 5, never: slices.Concat(controlPlane, dataPlane)},
 	{path: "archive/place", floor: 1, may: []string{"internal/vfs"}},
+	{path: "archive/object", floor: 1, may: []string{}},
+	{path: "archive/catalog", floor: 4, may: []string{"archive/object", "archive/place", "server/aof"}},
+	{path: "archive/follow", floor: 5, never: controlPlane},
+	{path: "archive/replay", floor: 9, never: controlPlane},
 	{path: "cmd/...", floor: floorMain, same: true},
 
 	{path: "frontend/command/commandtest", floor: floorT},

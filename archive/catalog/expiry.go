@@ -1,0 +1,132 @@
+package catalog
+
+import (
+	"context"
+	"io"
+	"math"
+	"slices"
+
+	"valkey/archive/object"
+)
+
+// Expiry is what may go, because a later base leads to every second that has to be kept.
+type Expiry struct {
+	// Anchor is that base, and chain has it.
+	Anchor *Base
+	chain  *Chain
+	// ancestors of chain go altogether.
+	ancestors []*Chain
+	// spared is the last base from before the data shrank by half, or zero.
+	spared object.Base
+}
+
+// Expiry finds what has expired of c and its ancestors, or returns nil. It reads no clock: it keeps the given number of
+// archived seconds. So neither a wrong date nor a long outage makes anything old.
+func (c *Chain) Expiry(ctx context.Context, keepSeconds int64) (*Expiry, error) {
+	var later *Base
+	for _, chain := range append([]*Chain{c}, c.Ancestors()...) {
+		if len(chain.Bases) == 0 || len(chain.hours) == 0 {
+			continue
+		}
+		last := chain.Tail.Second
+		if later != nil && chain.Tail.End > later.Offset { // Two archivers have stored these seconds.
+			last = min(last, later.Second)
+		}
+		for _, b := range slices.Backward(chain.Bases) {
+			if last-b.Second >= keepSeconds {
+				return chain.expiryBefore(ctx, b)
+			}
+		}
+		later = chain.Bases[0]
+		keepSeconds -= max(last-later.Second, 0)
+	}
+	return nil, nil //nolint:nilnil // Nothing has expired.
+}
+
+func (c *Chain) expiryBefore(ctx context.Context, anchor *Base) (*Expiry, error) {
+	e := &Expiry{Anchor: anchor, chain: c, ancestors: c.Ancestors()}
+	if err := c.Describe(ctx, anchor); err != nil {
+		return nil, err
+	}
+	for _, chain := range append([]*Chain{c}, e.ancestors...) {
+		for _, b := range slices.Backward(chain.Bases) {
+			if chain == c && b.Offset >= anchor.Offset {
+				continue
+			}
+			if err := chain.Exclude(ctx, chain.Describe(ctx, b)); err != nil {
+				return nil, err
+			}
+			if b.Description != nil && anchor.hasShrunkFrom(b) {
+				e.spared = b.Base
+				return e, nil
+			}
+		}
+	}
+	return e, nil
+}
+
+func (b *Base) hasShrunkFrom(former *Base) bool {
+	const noiseBytes = 4 << 10 // The size of a nearly empty dump says little.
+	return 2*b.Keys < former.Keys || 2*b.Bytes+noiseBytes < former.Bytes
+}
+
+// Verify reads the anchor back. It must succeed before Delete.
+func (e *Expiry) Verify(ctx context.Context) error {
+	return e.chain.ReadDump(ctx, e.Anchor, func(io.Reader) error { return nil })
+}
+
+// Delete removes the expired objects, the oldest first, so that an interruption leaves no hole.
+func (e *Expiry) Delete(ctx context.Context) error {
+	for _, c := range slices.Backward(e.ancestors) {
+		if err := e.deleteBefore(ctx, c, math.MaxInt64); err != nil {
+			return err
+		}
+	}
+	return e.deleteBefore(ctx, e.chain, e.Anchor.Offset)
+}
+
+func (e *Expiry) deleteBefore(ctx context.Context, c *Chain, offset int64) error {
+	var names []string
+	for _, b := range c.stored {
+		if b.Offset < offset && b != e.spared {
+			names = append(names, b.DescriptionName(c.Name), b.DumpName(c.Name))
+		}
+	}
+	users, err := c.Users(ctx)
+	if err != nil {
+		return err
+	}
+	if c == e.chain || slices.Contains(c.stored, e.spared) {
+		users = users[:UsersAt(users, e.Anchor.Second)]
+	}
+	for _, u := range users {
+		names = append(names, u.Name(c.Name))
+	}
+	const batch = 1000
+	for s, err := range c.Segments(ctx, 0) {
+		if err != nil {
+			return err
+		}
+		if s.End >= offset {
+			break
+		}
+		if len(names) >= batch {
+			if err := c.catalog.Delete(ctx, names); err != nil {
+				return err
+			}
+			names = names[:0]
+		}
+		names = append(names, s.Name(c.Name))
+	}
+	return c.catalog.Delete(ctx, names)
+}
+
+// UsersAt returns the index of the users at the end of a second, or 0 if all are later.
+func UsersAt(all []object.Users, second int64) (index int) {
+	for i, u := range all {
+		if u.Micros/1e6 <= second {
+			index = i
+		}
+	}
+	return index
+}

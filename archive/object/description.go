@@ -1,0 +1,34 @@
+package object
+
+import (
+	"hash"
+	"hash/crc32"
+)
+
+// Format is the version of the objects that this release writes.
+const Format = 1
+
+// Description says what a base holds. It is never encrypted, as retention works without the key.
+type Description struct {
+	Format int `json:"format"`
+	// Primary is the sentinels' name for the fleet, and Cluster the id of its strict cluster, if any.
+	Primary string `json:"primary"`
+	Cluster string `json:"cluster,omitempty"`
+
+	// History is the replication id, and DB the database that the stream has selected.
+	History string `json:"history"`
+	DB      int    `json:"db"`
+	// Includes maps replication ids to the offsets up to which the data descends from them.
+	Includes map[string]int64 `json:"includes"`
+
+	// Keys and Bytes measure the unpacked dump.
+	Keys  int64 `json:"keys"`
+	Bytes int64 `json:"bytes"`
+	// Checksum is that of the dump's object as it is stored.
+	Checksum uint32 `json:"crc32c"`
+	// Recipients is a fingerprint of the keys that the dump is encrypted to, or "".
+	Recipients string `json:"recipients,omitempty"`
+}
+
+// NewChecksum returns the hash for Description.Checksum.
+func NewChecksum() hash.Hash32 { return crc32.New(crc32.MakeTable(crc32.Castagnoli)) }
