@@ -1,0 +1,114 @@
+// Package follow is valkey-archive run: it follows the primaries of a fleet or cluster, and stores what they commit.
+// Start reading at follower.
+package follow
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"valkey/archive/object"
+	"valkey/archive/place"
+	"valkey/cli/sentinels"
+)
+
+// Options say what is archived, and how.
+type Options struct {
+	Group      *sentinels.Group
+	Place      place.Place
+	Recipients object.Recipients
+	// Keep is how much of the past stays restorable, and BaseEvery the longest time between two bases.
+	Keep, BaseEvery time.Duration
+	// SpoolFolder holds what has yet to be uploaded: one base, and up to SpoolMax bytes of segments.
+	SpoolFolder string
+	SpoolMax    int64
+	// Flushes are the names of FLUSHALL and FLUSHDB on the servers.
+	Flushes []string
+	Log     zerolog.Logger
+}
+
+// archiver is what the followers of all primaries share.
+type archiver struct {
+	Options
+	// id identifies this process. It is never 0.
+	id      uint64
+	placeID string
+	spool   *spool
+	// baseTurn lets one base be taken at a time.
+	baseTurn chan struct{}
+}
+
+const (
+	discoveryPeriod = 2 * time.Second
+	// forgetAfter is how long a primary is followed after a sentinel has last named it.
+	forgetAfter = time.Minute
+)
+
+// Run archives until ctx ends. It waits out every failure of the fleet and of the place.
+func Run(ctx context.Context, o Options) error {
+	a := &archiver{Options: o, id: rand.Uint64() | 1, baseTurn: make(chan struct{}, 1)}
+	a.spool = &spool{folder: o.SpoolFolder, limit: o.SpoolMax}
+	if err := a.spool.check(); err != nil {
+		return err
+	}
+	o.Log.Info().Stringer("place", o.Place).Bool("encrypted", len(o.Recipients) > 0).Msg("The archiver starts")
+	preparing := trouble{log: o.Log, what: "Opening the archive"}
+	if preparing.retry(ctx, func() (err error) {
+		a.placeID, err = o.Place.Prepare(ctx)
+		return err
+	}) == nil {
+		a.followAll(ctx)
+	}
+	return nil
+}
+
+// followAll keeps a follower running for each primary, as shards come and go.
+func (a *archiver) followAll(ctx context.Context) {
+	var running sync.WaitGroup
+	defer running.Wait()
+	stops, namedAt := map[string]context.CancelFunc{}, map[string]time.Time{}
+	asking := trouble{log: a.Log, what: "Asking the sentinels"}
+	for ; ctx.Err() == nil; pause(ctx, discoveryPeriod) {
+		names, err := Primaries(a.Group)
+		asking.note(err)
+		for _, name := range names {
+			namedAt[name] = time.Now()
+			if stops[name] == nil {
+				own, stop := context.WithCancel(ctx)
+				stops[name] = stop
+				running.Go(func() { newFollower(a, name).run(own) }) // The goroutine ends with own.
+			}
+		}
+		for name, stop := range stops {
+			if err == nil && time.Since(namedAt[name]) > forgetAfter {
+				stop()
+				delete(stops, name)
+				delete(namedAt, name)
+			}
+		}
+	}
+}
+
+// Primaries names the primaries that the sentinels watch. If the group has a name, it leaves out all but that one and
+// the other shards of its cluster.
+func Primaries(g *sentinels.Group) (names []string, err error) {
+	all, err := g.Watched()
+	if err != nil {
+		return nil, err
+	}
+	chosen := slices.IndexFunc(all, func(p sentinels.Row) bool { return p["name"] == g.Name() })
+	if chosen < 0 && g.Name() != "" {
+		return nil, fmt.Errorf("no primary is called %q", g.Name())
+	}
+	for i, p := range all {
+		if chosen < 0 || i == chosen || p["shard-cluster"] != "" && p["shard-cluster"] == all[chosen]["shard-cluster"] {
+			names = append(names, p["name"])
+		}
+	}
+	return names, nil
+}

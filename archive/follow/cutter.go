@@ -1,0 +1,150 @@
+package follow
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"io"
+	"slices"
+
+	"valkey/archive/object"
+	"valkey/frontend/resp"
+	"valkey/server/repl"
+)
+
+const (
+	// segmentBytes ends a segment within its second, since a restore holds many in memory.
+	segmentBytes = 8 << 20
+	// jumpSeconds is how far two stamps of a chain may be apart. After a smaller step back, the date stands still.
+	jumpSeconds = 300
+	// stampBytesMax is more than any stamp's command takes.
+	stampBytesMax = 8 << 10
+)
+
+// errJump ends a chain. Within one, time thus only grows, and about as real time does, on which retention relies.
+var errJump = errors.New("the primary's clock has jumped, or the fleet has stood still for minutes")
+
+// segmentSink takes the segments that a cutter makes. After an error of add, finish fails too.
+type segmentSink interface {
+	begin() error
+	add(offset int64, b []byte) error
+	finish(object.Segment) error
+	// wantsEverySecond reports whether even a second without writes should end a segment.
+	wantsEverySecond() bool
+}
+
+// cutter divides the stream of one link into segments, and leaves out the commands that are only messages.
+type cutter struct {
+	in      *scanner
+	out     segmentSink
+	flushes []string
+
+	// open is the current segment, up to the last whole transaction. Its Second is 0 until a new chain's first stamp.
+	open object.Segment
+	// idleUntil is the second in which open ends at the latest. It is 0 at first, to store a new history at once.
+	idleUntil int64
+	pending   transaction
+	message   []byte
+}
+
+// transaction describes the commands after the end of the open segment.
+type transaction struct{ isOpen, writes, flushes bool }
+
+// cutStream reads the stream that follows the segment last, until it breaks, and returns why.
+func cutStream(from io.Reader, last object.Segment, flushes []string, to segmentSink) error {
+	c := &cutter{in: newScanner(from, last.End), out: to, flushes: flushes, open: last}
+	err := c.begin()
+	for err == nil {
+		err = c.command()
+	}
+	if c.open.End > c.open.Start && c.open.Second != 0 {
+		return cmp.Or(c.out.finish(c.open), err)
+	}
+	return err
+}
+
+func (c *cutter) begin() error {
+	s := &c.open
+	s.Start, s.Second = s.End, s.Next
+	s.Flush = 0
+	return c.out.begin()
+}
+
+func (c *cutter) cut() error {
+	if err := c.out.finish(c.open); err != nil {
+		return err
+	}
+	c.idleUntil = c.open.Next + object.IdleSeconds
+	return c.begin()
+}
+
+func (c *cutter) command() error {
+	name, err := c.in.next()
+	if err != nil {
+		return err
+	}
+	is := func(word string) bool { return len(name) == len(word) && bytes.EqualFold(name, []byte(word)) }
+	use, t := c.out.add, &c.pending
+	switch {
+	case is("REPLCONF") && !t.isOpen:
+		return c.replconf()
+	case repl.ChangesNothing(name), is("SPUBLISH"):
+		use = discard
+	case is("MULTI"), is("EXEC"):
+		t.isOpen = is("MULTI")
+	case !repl.IsInert(name):
+		t.writes = true
+		t.flushes = t.flushes || slices.ContainsFunc(c.flushes, is)
+	}
+	if err := c.in.pass(use); err != nil || t.isOpen {
+		return err
+	}
+	return c.endTransaction()
+}
+
+func (c *cutter) endTransaction() error {
+	s := &c.open
+	if c.pending.flushes && s.Flush == 0 {
+		s.Flush = s.End
+	}
+	s.End = c.in.offset
+	if c.pending.writes {
+		s.Written = s.End
+	}
+	c.pending = transaction{}
+	if s.Written-s.Start >= segmentBytes {
+		return c.cut()
+	}
+	return nil
+}
+
+// replconf reads a message of the primary, which may be a stamp.
+func (c *cutter) replconf() error {
+	c.message = c.message[:0]
+	if err := c.in.pass(func(_ int64, b []byte) error {
+		c.message = append(c.message, b[:min(len(b), stampBytesMax-len(c.message))]...)
+		return nil
+	}); err != nil {
+		return err
+	}
+	if words, n, _ := new(resp.Parser).Next(c.message, nil, &resp.Limits{}); n > 0 { // A longer message is cut off.
+		if stamp, ok := repl.ParseStamp(words[len(words)-1]); ok {
+			return c.beginSecond(stamp.Second)
+		}
+	}
+	return c.endTransaction()
+}
+
+func (c *cutter) beginSecond(second int64) error {
+	s := &c.open
+	s.Second = cmp.Or(s.Second, second)
+	if max(second-s.Second, s.Second-second) > jumpSeconds {
+		return errJump
+	}
+	s.End, s.Next = c.in.offset, max(second, s.Second)
+	if s.Written > s.Start || s.Next >= c.idleUntil || c.out.wantsEverySecond() {
+		return c.cut()
+	}
+	s.Second = s.Next
+	return nil
+}

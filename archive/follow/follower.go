@@ -1,0 +1,215 @@
+package follow
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"valkey/archive/catalog"
+	"valkey/archive/object"
+	"valkey/cli/remote"
+	"valkey/cli/sentinels"
+)
+
+const (
+	reconnectPause = 250 * time.Millisecond
+	// pollPeriod is how often the primary's INFO is read.
+	pollPeriod = 500 * time.Millisecond
+	// takeOverAfter lets the active archiver reconnect first after a failover, since it may have more than the place.
+	takeOverAfter = 3 * time.Second
+	// farewellMax is how long uploads go on after the order to stop.
+	farewellMax = 10 * time.Second
+)
+
+// follower archives one primary, through its failovers.
+type follower struct {
+	*archiver
+	group   *sentinels.Group
+	log     zerolog.Logger
+	outbox  *outbox
+	trouble trouble
+
+	// chain is nil while the follower has none to extend.
+	chain *chain
+	// beginsAnew is set if no chain in the place can be continued.
+	beginsAnew bool
+	// standsBy is set from when another archiver is seen at work, until this one follows.
+	standsBy bool
+}
+
+func newFollower(a *archiver, primary string) *follower {
+	log := a.Log.With().Str("primary", primary).Logger()
+	return &follower{
+		archiver: a, group: a.Group.For(primary), log: log, outbox: &outbox{added: make(chan struct{}, 1)},
+		trouble: trouble{log: log, what: "Following the primary"},
+	}
+}
+
+func (f *follower) run(ctx context.Context) {
+	uploading, giveUp := context.WithCancel(context.WithoutCancel(ctx))
+	defer giveUp()
+	left := make(chan int)
+	// The goroutine ends with the outbox, below.
+	go func() { left <- f.outbox.run(uploading, f.Place, trouble{log: f.log, what: "An upload"}) }()
+	for ctx.Err() == nil {
+		f.trouble.note(cmp.Or(f.attempt(ctx), ctx.Err()))
+		pause(ctx, min(reconnectPause+time.Since(f.trouble.since)/100, 2*time.Second))
+	}
+	defer time.AfterFunc(farewellMax, giveUp).Stop()
+	f.setChain(nil)
+	close(f.outbox.added)
+	if n := <-left; n > 0 {
+		f.log.Warn().Int("objects", n).Msg("The archiver stops before all is uploaded. The next one fetches that again, " +
+			"if the fleet still has it")
+	}
+}
+
+func (f *follower) setChain(c *chain) {
+	if f.chain != nil {
+		f.chain.close()
+	}
+	f.chain = c
+}
+
+func (f *follower) newChain(name string, tail object.Segment) *chain {
+	return &chain{archiver: f.archiver, name: name, outbox: f.outbox, progress: newProgress(tail), last: tail}
+}
+
+// attempt is the life of one link. It returns why that has ended, or could not begin.
+func (f *follower) attempt(ctx context.Context) error {
+	primary, err := Primary(f.group)
+	if err != nil {
+		return err
+	}
+	defer primary.Close()
+	if err := cmp.Or(f.awaitTurn(ctx, primary), f.spool.checkLimit(), f.spool.checkSpace()); err != nil {
+		return err
+	}
+	last, err := f.position(ctx, primary.Info)
+	if err != nil {
+		return err
+	}
+	second := primary.Another()
+	defer second.Close()
+	l, err := f.openLink(second, last)
+	if err != nil {
+		return err
+	}
+	f.trouble.note(nil)
+	f.standsBy, f.beginsAnew = false, false
+	if !l.continues {
+		f.beginChain(l.offset)
+	}
+	f.log.Info().Str("server", primary.Target.Address()).Str("chain", f.chain.name).Int64("offset", l.offset).
+		Msg("Following the primary")
+	err = f.follow(ctx, primary, l)
+	if errors.Is(err, errJump) {
+		f.setChain(nil)
+		f.beginsAnew = true
+	}
+	return cmp.Or(ctx.Err(), fmt.Errorf("the stream from %s has ended: %w", primary.Target.Address(), err))
+}
+
+// awaitTurn waits while the primary serves another archiver of the same place.
+func (f *follower) awaitTurn(ctx context.Context, primary *remote.Node) error {
+	isTaken := func(a sentinels.Archive) bool {
+		return a.Place == f.placeID && a.Archiver != "" && a.Archiver != fmt.Sprintf("%x", f.id)
+	}
+	for takenAt := time.Now(); ctx.Err() == nil; pause(ctx, pollPeriod) {
+		if err := refresh(primary); err != nil {
+			return err
+		}
+		if slices.ContainsFunc(primary.Info.Archives(), isTaken) {
+			takenAt = time.Now()
+			f.standBy()
+		} else if !f.standsBy || time.Since(takenAt) >= takeOverAfter {
+			return nil
+		}
+	}
+	return ctx.Err()
+}
+
+func (f *follower) standBy() {
+	f.trouble.note(nil)
+	if !f.standsBy {
+		f.log.Info().Msg("Another archiver writes to this place, so this one stands by")
+	}
+	f.setChain(nil)
+	f.standsBy, f.beginsAnew = true, false
+}
+
+// position returns the segment after which the stream should resume, or zero. Without a chain, it takes up the longest
+// one in the place that has a history of the primary.
+func (f *follower) position(ctx context.Context, primary sentinels.Row) (last object.Segment, err error) {
+	if f.chain != nil {
+		return f.chain.last, nil
+	}
+	if f.beginsAnew {
+		return last, nil
+	}
+	all, err := catalog.Open(ctx, f.Place, f.group.Name())
+	if err != nil {
+		return last, err
+	}
+	for _, c := range all.Chains {
+		isPrevious := c.Tail.History == primary["master_replid2"] && c.Tail.End < primary.Int("second_repl_offset")
+		if (c.Tail.History == primary["master_replid"] || isPrevious) && c.Tail.End > last.End {
+			last = c.Tail
+			f.setChain(f.newChain(c.Name, last))
+		}
+	}
+	if f.chain == nil && len(all.Chains) > 0 {
+		f.log.Warn().Int("chains", len(all.Chains)).Msg("The primary continues no chain in the archive, so a new one " +
+			"begins beside them. Those of other fleets never expire")
+	}
+	return last, nil
+}
+
+func (f *follower) beginChain(offset int64) {
+	if f.chain != nil && f.chain.last.History != "" {
+		f.log.Warn().Str("chain", f.chain.name).Msg("The primary cannot continue the chain, as after a restore, a " +
+			"restart of the fleet or a long absence. The archive has a gap until the next base")
+	}
+	name := object.ChainName(f.group.Name(), time.Now(), rand.Uint32())
+	f.setChain(f.newChain(name, object.Segment{End: offset, Written: offset}))
+}
+
+// follow extends the chain until the link breaks.
+func (f *follower) follow(ctx context.Context, primary *remote.Node, l *link) error {
+	c := f.chain
+	if c.stopKeeper == nil {
+		var keeping context.Context
+		keeping, c.stopKeeper = context.WithCancel(ctx)
+		k := newKeeper(f, c)
+		c.keeper.Go(func() { k.run(keeping) }) // The goroutine ends with the chain.
+	}
+	ctx, stop := context.WithCancel(ctx)
+	var beside sync.WaitGroup
+	defer beside.Wait()
+	defer stop()
+	defer c.releaseFile()
+	beside.Go(func() { l.report(ctx, c.progress) }) // Both goroutines end with ctx.
+	beside.Go(func() { f.watch(ctx, primary, c) })
+	last := c.last
+	last.History, last.Writer = l.history, f.id
+	return cutStream(l, last, f.Flushes, c)
+}
+
+// watch follows what the stream does not carry: the primary's users, and its cluster.
+func (f *follower) watch(ctx context.Context, primary *remote.Node, c *chain) {
+	reading := trouble{log: f.log, what: "Reading the users"}
+	for ; ctx.Err() == nil; pause(ctx, pollPeriod) {
+		if refresh(primary) != nil {
+			continue // The link reports a primary that fails.
+		}
+		c.progress.cluster.Store(new(primary.Info["shard_cluster"]))
+		reading.note(c.users.check(primary, c.storeUsers))
+	}
+}

@@ -1,0 +1,44 @@
+package follow
+
+import (
+	"valkey/archive/object"
+	"valkey/cli/remote"
+)
+
+// usersWatch notices changes of a primary's users. It asks with ACL LIST, so that the right to replicate alone shows
+// nobody the hashes of passwords.
+type usersWatch struct {
+	// digest and micros belong to the users that were stored last.
+	digest string
+	micros int64
+}
+
+// check passes the users to store, if the primary's last INFO shows that they have changed.
+func (w *usersWatch) check(primary *remote.Node, store func(micros int64, text []byte) error) error {
+	digest := primary.Info["acl_digest"]
+	if digest == w.digest {
+		return nil
+	}
+	lines, err := primary.Repeatable("ACL", "LIST")
+	if err != nil {
+		return err
+	}
+	var text []byte
+	for _, line := range lines.Elems {
+		text = append(append(text, line.Str...), '\n')
+	}
+	w.micros = max(w.micros+1, primary.Info.Int("server_time_usec"))
+	if err := store(w.micros, text); err != nil {
+		return err
+	}
+	w.digest = digest
+	return nil
+}
+
+func (c *chain) storeUsers(micros int64, text []byte) error {
+	content, err := object.Pack(text, c.Recipients)
+	if err == nil {
+		c.outbox.add(upload{name: object.Users{Micros: micros, Writer: c.id}.Name(c.name), content: content})
+	}
+	return err
+}
