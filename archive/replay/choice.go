@@ -1,0 +1,179 @@
+package replay
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"valkey/archive/catalog"
+	"valkey/archive/object"
+	"valkey/server/aof"
+)
+
+// Request says which state of which fleet is wanted.
+type Request struct {
+	// At is a Unix time, and Flush is "last" or the id of a flush. Without either, the newest state is wanted.
+	At    int64
+	Flush string
+	// Chains chooses among unrelated fleets, by names or their ends. Shard chooses one primary by its name.
+	Chains []string
+	Shard  string
+}
+
+// target is the state of one primary.
+type target struct {
+	line  catalog.Line
+	chain *catalog.Chain
+	goal  catalog.Goal
+}
+
+// Choice is the fleet and the state that a request has led to.
+type Choice struct {
+	// Second is the time of the state.
+	Second  int64
+	targets []target
+	// shards has all lines of the cluster, also those without a target. It is nil if one dump is the whole result.
+	shards   []catalog.Line
+	isLatest bool
+}
+
+// Choose finds the state that is asked for. It never picks among unrelated fleets, as the newest may be an empty one.
+func (r *Reader) Choose(ctx context.Context, want Request) (*Choice, error) {
+	lines, err := r.lines(want)
+	if err != nil {
+		return nil, err
+	}
+	c := &Choice{isLatest: want.At == 0}
+	if c.isLatest {
+		c.targets = latest(lines)
+	} else if c.targets = at(lines, want.At); len(c.targets) == 0 {
+		return nil, r.unreachable(ctx, slices.Concat(lines...), want.At, "it is in a gap of the archive, or outside it")
+	}
+	if err := checkOneFleet(c.targets); err != nil {
+		return nil, err
+	}
+	first := &c.targets[0]
+	if cluster := first.line.Cluster(); cluster != "" && want.Shard == "" {
+		c.shards = slices.DeleteFunc(lines, func(l catalog.Line) bool { return l.Cluster() != cluster })
+	}
+	if want.Flush != "" {
+		if len(c.targets) > 1 {
+			return nil, errors.New("each shard has its own flushes: add --shard, or use --at with the second before them")
+		}
+		c.shards = nil
+		err = first.goBeforeFlush(ctx, want.Flush)
+	} else if c.isLatest {
+		r.warnOfBaseless(c.targets)
+	}
+	for _, t := range c.targets {
+		c.Second = max(c.Second, t.goal.Second)
+	}
+	return c, err
+}
+
+// lines returns those that the request allows. A chosen chain stands for its ancestors and its cluster too.
+func (r *Reader) lines(want Request) ([]catalog.Line, error) {
+	all := r.Catalog.Lines()
+	if len(all) == 0 {
+		return nil, fmt.Errorf("%s has no archive with a base", r.Catalog)
+	}
+	var chosen []catalog.Line
+	for _, name := range want.Chains {
+		isNamed := func(c *catalog.Chain) bool { return c.Name == name || strings.HasSuffix(c.Name, "-"+name) }
+		i := slices.IndexFunc(all, func(l catalog.Line) bool { return slices.ContainsFunc(l, isNamed) })
+		if i < 0 {
+			return nil, fmt.Errorf("no chain with a base is called %q: see valkey-archive list", name)
+		}
+		chosen = append(chosen, all[i][slices.IndexFunc(all[i], isNamed):])
+	}
+	if len(chosen) > 0 {
+		all = slices.Concat(chosen, slices.DeleteFunc(all, func(l catalog.Line) bool {
+			isRival := func(named catalog.Line) bool { return named[0].Label == l[0].Label }
+			return l.Cluster() == "" || l.Cluster() != chosen[0].Cluster() || slices.ContainsFunc(chosen, isRival)
+		}))
+	}
+	if want.Shard != "" {
+		all = slices.DeleteFunc(all, func(l catalog.Line) bool { return l[0].Label != object.Label(want.Shard) })
+	}
+	if len(all) == 0 {
+		return nil, fmt.Errorf("the archive has no shard called %q: see valkey-archive list", want.Shard)
+	}
+	return all, nil
+}
+
+// latest returns the end of each line. A base that retention has spared counts only if there is nothing else.
+func latest(lines []catalog.Line) (all []target) {
+	hasSegments := func(l catalog.Line) bool { return l[0].Tail.End != 0 }
+	for _, l := range lines {
+		if hasSegments(l) || !slices.ContainsFunc(lines, hasSegments) {
+			all = append(all, target{l, l[0], l[0].Latest()})
+		}
+	}
+	return all
+}
+
+// at returns the newest chain of each line that has a second.
+func at(lines []catalog.Line, second int64) (all []target) {
+	for _, l := range lines {
+		i := slices.IndexFunc(l, func(c *catalog.Chain) bool {
+			first, last, _ := c.Period()
+			return first <= second && second <= last
+		})
+		if i >= 0 && !slices.ContainsFunc(all, func(t target) bool { return t.chain == l[i] }) {
+			all = append(all, target{l, l[i], catalog.EndOf(second)})
+		}
+	}
+	return all
+}
+
+func checkOneFleet(targets []target) error {
+	var list strings.Builder
+	cluster, isOne := targets[0].line.Cluster(), true
+	for i, t := range targets {
+		isRival := func(other target) bool { return other.chain.Label == t.chain.Label }
+		if i > 0 && (cluster == "" || t.line.Cluster() != cluster || slices.ContainsFunc(targets[:i], isRival)) {
+			isOne = false
+		}
+		first, last, _ := t.chain.Period()
+		fmt.Fprintf(&list, "\n  --chain %s  %s to %s%s", t.chain.Name, aof.FormatTime(first), aof.FormatTime(last),
+			describe(t.chain))
+	}
+	if isOne {
+		return nil
+	}
+	return fmt.Errorf("the archive has histories of which none continues the others, as of an old and a new fleet. "+
+		"Choose one:%s", &list)
+}
+
+// warnOfBaseless names the chains that have later writes than the targets, but cannot be replayed.
+func (r *Reader) warnOfBaseless(targets []target) {
+	for _, c := range r.Catalog.Chains {
+		isOlder := func(t target) bool { return t.chain.Label == c.Label && t.goal.Second < c.Tail.Second }
+		if _, _, hasBase := c.Period(); !hasBase && slices.ContainsFunc(targets, isOlder) {
+			r.UI.Say("Warning: the chain %s goes on to %s, but has no base.", c.Name, aof.FormatTime(c.Tail.Second))
+		}
+	}
+}
+
+func (t *target) goBeforeFlush(ctx context.Context, which string) error {
+	for _, c := range t.line {
+		survey, err := c.Survey(ctx, 0)
+		if err != nil {
+			return err
+		}
+		isLast := strings.EqualFold(which, "last")
+		if isLast && len(survey.Holes) > 0 {
+			return fmt.Errorf("the last flush is unknown, so name one from valkey-archive list: %w", survey.Holes[0])
+		}
+		for _, flush := range slices.Backward(survey.Flushes) {
+			if isLast || which == strconv.FormatInt(flush.Offset, 10) {
+				t.chain, t.goal = c, flush
+				return nil
+			}
+		}
+	}
+	return errors.New("the archive has no such flush: see valkey-archive list")
+}

@@ -1,0 +1,138 @@
+// Package replay reads an archive: it lists and verifies it, and turns a time into a dump.
+package replay
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"valkey/archive/catalog"
+	"valkey/archive/object"
+	"valkey/cli/manual"
+	"valkey/cli/report"
+	"valkey/configs"
+	"valkey/server"
+	"valkey/server/aof"
+	"valkey/server/persist"
+)
+
+// Reader reads one archive, and tells the operator what it does.
+type Reader struct {
+	Catalog *catalog.Catalog
+	Keys    object.Identities
+	// Renames are the rename-command lines of the archived servers.
+	Renames []configs.Rename
+	UI      *report.Console
+}
+
+// replay runs a plan, and saves the keys in a dump, unless that is "".
+func (r *Reader) replay(ctx context.Context, p *catalog.Plan, keys []byte, dump string) (persist.Recovered, error) {
+	want := persist.Recovery{Stream: stream{r, ctx, p}, Point: aof.Point{Unix: p.Goal.Second}, Keys: keys, Dump: dump}
+	got, err := server.Recover(want, manual.Version, r.Renames...)
+	if err != nil && strings.Contains(strings.ToLower(err.Error()), "unknown command") {
+		err = fmt.Errorf("%w\nIf the servers have renamed it, add --rename-command OLD=NEW", err)
+	}
+	return got, err
+}
+
+// recover writes the dump of a target. If an object is unusable, it tries the way from an earlier base.
+func (r *Reader) recover(ctx context.Context, t target, keys []byte, dump string) (got persist.Recovered, err error) {
+	for {
+		p, err := t.chain.Plan(ctx, t.goal)
+		if err == nil {
+			r.UI.Say("Replaying %s from its base of %s (%s), with %s.", t.chain.Name, aof.FormatTime(p.Base.Second),
+				report.Count(p.Base.Keys, "key"), report.Count(len(p.Pieces), "segment"))
+			got, err = r.replay(ctx, p, keys, dump)
+		}
+		if err == nil {
+			r.warnOf(p)
+			return got, nil
+		}
+		if gap, isGap := errors.AsType[*catalog.GapError](err); isGap {
+			return got, r.unreachable(ctx, t.line, t.goal.Second, gap.Reason)
+		}
+		if err := r.exclude(ctx, t, p, err); err != nil {
+			return got, err
+		}
+	}
+}
+
+func (r *Reader) warnOf(p *catalog.Plan) {
+	for _, fault := range p.Chain.Faults {
+		r.UI.Say("Warning: %v. The dump does without it.", fault)
+	}
+	if p.IsAlone {
+		r.UI.Say("Warning: only the base is left of that second, so its last writes may be missing.")
+	}
+}
+
+// exclude takes the object that has made a plan fail out of use. If no key opens its base, the same goes for all bases
+// with those recipients.
+func (r *Reader) exclude(ctx context.Context, t target, p *catalog.Plan, failure error) error {
+	if err := t.chain.Exclude(ctx, failure); err != nil {
+		return err
+	}
+	fault, _ := errors.AsType[*catalog.ObjectError](failure)
+	if p == nil || !errors.Is(failure, object.ErrKey) || fault.Name != p.Base.DumpName(t.chain.Name) {
+		return nil
+	}
+	for _, c := range t.line {
+		for _, b := range c.Bases {
+			err := c.Describe(ctx, b)
+			if err == nil && b.Recipients == p.Base.Recipients {
+				err = &catalog.ObjectError{Name: b.DumpName(c.Name), Err: object.ErrKey}
+			}
+			if err := c.Exclude(ctx, err); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// faultsNamed is how many unusable objects of each chain an error names.
+const faultsNamed = 3
+
+// unreachable returns the error for a second that cannot be restored, with the nearest that the chains do have.
+func (r *Reader) unreachable(ctx context.Context, chains []*catalog.Chain, second int64, reason string) error {
+	var before, after int64
+	var reasons []string
+	for _, c := range chains {
+		survey, err := c.Survey(ctx, 0)
+		if err != nil {
+			return err
+		}
+		for _, s := range survey.Spans {
+			if last := min(s.Last, second-1); s.First <= last {
+				before = max(before, last)
+			}
+			if first := max(s.First, second+1); first <= s.Last && (after == 0 || first < after) {
+				after = first
+			}
+		}
+		for _, fault := range c.Faults[:min(len(c.Faults), faultsNamed)] {
+			reasons = append(reasons, fault.Error())
+		}
+	}
+	advice := "No other time can be restored either"
+	switch {
+	case before != 0 && after != 0:
+		advice = fmt.Sprintf("The nearest good times are %s and %s", aof.FormatTime(before), aof.FormatTime(after))
+	case before != 0 || after != 0:
+		advice = "The nearest good time is " + aof.FormatTime(max(before, after))
+	}
+	return fmt.Errorf("cannot restore %s: %s\n%s", aof.FormatTime(second), strings.Join(append(reasons, reason), "; "),
+		advice)
+}
+
+func (r *Reader) readUsers(ctx context.Context, c *catalog.Chain, u object.Users) (string, error) {
+	var text strings.Builder
+	err := r.Catalog.Unpack(ctx, u.Name(c.Name), r.Keys, func(content *bufio.Reader) error {
+		_, err := io.Copy(&text, content)
+		return err
+	})
+	return text.String(), err
+}
