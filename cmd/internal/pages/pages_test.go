@@ -8,6 +8,7 @@ import (
 
 	"valkey/cli/benchmark"
 	"valkey/cli/console"
+	"valkey/cmd/internal/archiving"
 	"valkey/cmd/internal/pages"
 )
 
@@ -18,7 +19,7 @@ var generate = flag.Bool("generate", false, "write the files")
 // with -generate it writes them.
 func TestManualsAreCurrent(t *testing.T) {
 	dist := filepath.Join("..", "..", "..", "dist")
-	for _, p := range append(pages.All(), console.Page(), benchmark.Page()) {
+	for _, p := range append(pages.All(), console.Page(), benchmark.Page(), archiving.Page()) {
 		for name, want := range map[string]string{
 			"man/" + p.Name + ".1":       p.Man(),
 			"completions/bash/" + p.Name: p.Bash(),
