@@ -18,7 +18,8 @@ func EndOf(second int64) Goal { return Goal{second, math.MaxInt64} }
 
 // Latest returns the goal of everything that the chain has.
 func (c *Chain) Latest() Goal {
-	if _, last, _ := c.Period(); c.Tail.End == 0 {
+	if c.Tail.End == 0 {
+		_, last, _ := c.Period()
 		return EndOf(last)
 	}
 	return Goal{max(c.Tail.Second, c.Tail.Next-1), c.Tail.End}

@@ -35,6 +35,7 @@ var wallUsers = []string{
 	"server/cluster/nodesfile/", "sentinel/ledger/", "cli/dumps/dump.go", "server/aof/reach.go",
 	"server/persist/newerdump.go", "server/persist/replaced.go", "server/persist/storage.go", "cli/tasks/keyrestore.go",
 	"server/strict/presence.go", "server/primary/archivers.go", "server/commands/info/archives.go",
+	"cmd/internal/archiving/settings.go",
 	// Certificates.
 	"frontend/certs/", "server/certificates.go", "server/commands/info/tls.go",
 	// A random seed.
