@@ -69,7 +69,7 @@ func (r *retainer) expire(now time.Duration) {
 		r.unarchived, r.pausedUntil = 0, now+shortagePause
 		why = "memory is short, or limited by ulimit or strict overcommit"
 		if r.breaks != h.Breaks() || !h.Active() {
-			why = "the data was replaced"
+			why, r.pausedUntil = "the data was replaced", 0
 		}
 	case h.CatchingUp():
 		return
