@@ -3,11 +3,15 @@ package follow
 import (
 	"cmp"
 	"fmt"
+	"regexp"
+	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"valkey/cli/remote"
 	"valkey/cli/sentinels"
+	"valkey/configs"
 	"valkey/frontend/syncset"
 )
 
@@ -45,3 +49,17 @@ func refresh(primary *remote.Node) error {
 	}
 	return nil
 }
+
+// libraries names the C modules of a server, whose commands no replay knows.
+func libraries(n *remote.Node) (names []string) {
+	info, _ := n.Repeatable("INFO", "modules") // The link reports a primary that fails.
+	for _, m := range moduleLine.FindAllStringSubmatch(info.Str, -1) {
+		isBuiltIn := func(own *configs.Module) bool { return strings.HasSuffix(strings.ToLower(m[1]), own.Name) }
+		if m[1] != "lua" && !slices.ContainsFunc(configs.Modules(), isBuiltIn) {
+			names = append(names, m[1])
+		}
+	}
+	return names
+}
+
+var moduleLine = regexp.MustCompile(`(?m)^module:name=([^,]+)`)

@@ -204,6 +204,9 @@ func (f *follower) follow(ctx context.Context, primary *remote.Node, l *link) er
 
 // watch follows what the stream does not carry: the primary's users, and its cluster.
 func (f *follower) watch(ctx context.Context, primary *remote.Node, c *chain) {
+	if names := libraries(primary); names != nil {
+		f.log.Warn().Strs("modules", names).Msg("A restore will fail if the data has commands or values of these modules")
+	}
 	reading := trouble{log: f.log, what: "Reading the users"}
 	for ; ctx.Err() == nil; pause(ctx, pollPeriod) {
 		if refresh(primary) != nil {
