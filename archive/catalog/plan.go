@@ -54,7 +54,11 @@ type GapError struct {
 func (e *GapError) Error() string { return e.Reason }
 
 // hole returns the error for the part of the stream between two offsets, the first of which is in the given second.
+// to is 0 if no segment follows.
 func (c *Chain) hole(from, to, second int64) *GapError {
+	if to == 0 {
+		return &GapError{from, fmt.Sprintf("%s/%s is missing", c.Name, object.LogFolder)}
+	}
 	return &GapError{from, fmt.Sprintf("the stream is missing from offset %d, at %s, to the segment %s/%s/*/%019d-*",
 		from, aof.FormatTime(second), c.Name, object.LogFolder, to)}
 }

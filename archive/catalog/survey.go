@@ -9,7 +9,7 @@ import (
 // Survey is what a listing of a chain's segments shows.
 type Survey struct {
 	Spans []Span
-	// Holes are the missing segments. Retention removes only the oldest, so each is a fault.
+	// Holes are the missing segments that retention has not removed.
 	Holes []*GapError
 	// Flushes are the states just before flushes, within the spans.
 	Flushes []Goal
@@ -39,7 +39,18 @@ func (c *Chain) Survey(ctx context.Context, second int64) (*Survey, error) {
 	for _, b := range w.bases {
 		w.addAlone(b)
 	}
+	if second == 0 && len(c.Bases) > 0 && (w.last.End == 0 || w.start > c.Bases[0].Offset) && !c.beginsSpared(ctx) {
+		w.Holes = append(w.Holes, c.hole(c.Bases[0].Offset, w.start, c.Bases[0].Second))
+	}
 	return &w.Survey, nil
+}
+
+// beginsSpared reports whether retention may have kept the first base without its segments.
+func (c *Chain) beginsSpared(ctx context.Context) bool {
+	if len(c.Bases) == 1 {
+		return c.Tail.End == 0 && len(c.catalog.Chains) > 1
+	}
+	return c.Describe(ctx, c.Bases[1]) == nil && c.Bases[1].hasShrunkFrom(c.Bases[0])
 }
 
 type surveyor struct {
@@ -47,13 +58,17 @@ type surveyor struct {
 	chain *Chain
 	// bases are those that the segments have yet to reach.
 	bases []*Base
+	// start is where the first segment begins.
+	start int64
 	last  object.Segment
 	// isOpen is set while the last span reaches the last segment.
 	isOpen bool
 }
 
 func (w *surveyor) add(s object.Segment) {
-	if w.last.End != 0 && s.Start > w.last.End {
+	if w.last.End == 0 {
+		w.start = s.Start
+	} else if s.Start > w.last.End {
 		w.Holes = append(w.Holes, w.chain.hole(w.last.End, s.Start, w.last.Next))
 		w.isOpen = false
 	}

@@ -45,9 +45,6 @@ func (r *Reader) verifyChain(ctx context.Context, c *catalog.Chain) (faults []er
 		return nil, err
 	}
 	faults = faultsOf(c, survey)
-	if _, err := c.Plan(ctx, c.Latest()); err != nil && len(faults) == 0 { // The first segments are missing.
-		faults = append(faults, err)
-	}
 	for _, span := range survey.Spans {
 		end := span.End
 		for _, b := range slices.Backward(span.Bases) {

@@ -9,7 +9,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -18,6 +17,7 @@ import (
 
 	"filippo.io/age"
 
+	"valkey/archive/object"
 	"valkey/internal/slot"
 	"valkey/testenv"
 	"valkey/testenv/fakes3"
@@ -249,9 +249,9 @@ func TestArchiveUndoesAFlushAndIsForgotten(t *testing.T) {
 	a.read("restore", sentinelsOf(op.Fleet), "--yes", "--before-flush=last")
 	says(t, primary, "[paid early]", "MGET", "order:1", "other")
 	a.await(op.Fleet)
-	if got := []any{a.open().Do("GET", "other"), a.open("--at", flushed, renamed).Do("GET", "other")}; !slices.Equal(got,
-		[]any{"early", "later"}) {
-		t.Errorf("after and before the restore, the archive has %v", got)
+	before, after := a.open("--at", flushed, renamed).Do("GET", "other"), a.open().Do("GET", "other")
+	if before != "later" || after != "early" {
+		t.Errorf("the archive has %v before the restore, and %v after it", before, after)
 	}
 	if out, _ := a.try("verify"); !strings.Contains(out, "--rename-command") {
 		t.Errorf("an unknown command gives:\n%s", out)
@@ -270,7 +270,7 @@ func TestArchiveOfACluster(t *testing.T) {
 	t.Parallel()
 	op, c := startRecordedCluster(t, 2)
 	a := inFolder(t)
-	a.start(op.Fleet)
+	archiver := a.start(op.Fleet)
 	a.await(c.Shards...)
 	before := a.await(c.Shards...)
 	moved := slot.Of([]byte(lowKey))
@@ -281,11 +281,32 @@ func TestArchiveOfACluster(t *testing.T) {
 	if got := fmt.Sprint(a.open().Do("MGET", lowKey, highKey)); got != "[older old]" {
 		testenv.Lost(t, "the archive has %s", got)
 	}
+	archiver.Stop(t)
 	partial := filepath.Join(t.TempDir(), "partial.rdb")
 	a.read("dump", "--keys", lowKey, partial)
 	op.fails("holds only some keys", "restore", partial, "--yes")
 	a.read("restore", sentinelsOf(op.Fleet), "--yes", "--at", before)
 	if got := op.ask(owner, "GET", lowKey) + op.ask(owner, "GET", highKey); got != "oldold" {
 		testenv.Lost(t, "the restore gives %s", got)
+	}
+	a.stepsBackOverAMove(c.Shards[1], before)
+}
+
+// stepsBackOverAMove ends the archive of a move's target at a second before the move, so that the slot has no owner in
+// a later one.
+func (a archive) stepsBackOverAMove(target *ha.Fleet, before string) {
+	a.t.Helper()
+	second, _ := strconv.ParseInt(before, 10, 64)
+	files, _ := filepath.Glob(filepath.Join(a.place, target.Name()+"-*", "log", "*", "*"))
+	for _, file := range files {
+		if s, ok := object.ParseSegment(filepath.Base(file)); ok && s.Second > second && os.Remove(file) != nil {
+			a.t.Fatalf("%s stays", file)
+		}
+	}
+	for !strings.Contains(a.read("dump", "out.rdb", "--at", fmt.Sprint(second)), "Trying") {
+		second++
+	}
+	if got := fmt.Sprint(a.open("--at", fmt.Sprint(second)).Do("MGET", lowKey, highKey)); got != "[old old]" {
+		testenv.Lost(a.t, "the archive has %s", got)
 	}
 }

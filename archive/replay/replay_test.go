@@ -1,0 +1,117 @@
+package replay
+
+import (
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"valkey/archive/catalog"
+	"valkey/archive/place"
+	"valkey/cli/report"
+	"valkey/server/aof"
+)
+
+// The stored archive has three bases. It begins with one key, and gains one in each of its last four seconds.
+const (
+	stored      = "testdata/format1"
+	first, last = 1798901503, 1798901509
+)
+
+func keysAt(second int64) int { return 1 + int(max(second-(last-4), 0)) }
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func open(t *testing.T, folder string) (*Reader, *strings.Builder) {
+	t.Helper()
+	p, err := place.Open(folder, place.S3Options{})
+	must(t, err)
+	all, err := catalog.Open(t.Context(), p, "")
+	must(t, err)
+	out := new(strings.Builder)
+	return &Reader{Catalog: all, UI: report.NewConsole(out)}, out
+}
+
+// restore replays a second, and fails the test if that gives other keys.
+func restore(t *testing.T, folder string, second int64) error {
+	t.Helper()
+	r, out := open(t, folder)
+	choice, err := r.Choose(t.Context(), Request{At: second})
+	if err != nil {
+		return err
+	}
+	got, err := r.Dump(t.Context(), choice, nil, "")
+	if err == nil && got.Keys != keysAt(second) {
+		t.Errorf("second %d has %d keys, not %d:\n%s", second, got.Keys, keysAt(second), out)
+	}
+	return err
+}
+
+func TestFormat1(t *testing.T) {
+	for second := int64(first); second <= last; second++ {
+		must(t, restore(t, stored, second))
+	}
+	for outside, nearest := range map[int64]int64{first - 1: first, last + 1: last} {
+		if err := restore(t, stored, outside); err == nil || !strings.HasSuffix(err.Error(), aof.FormatTime(nearest)) {
+			t.Errorf("second %d gives %v", outside, err)
+		}
+	}
+	r, _ := open(t, stored)
+	must(t, r.Verify(t.Context(), Request{}))
+	choice, err := r.Choose(t.Context(), Request{})
+	must(t, err)
+	if users, err := r.Users(t.Context(), choice); !strings.HasPrefix(users, "user default on nopass") {
+		t.Errorf("the users are %q: %v", users, err)
+	}
+}
+
+var goodTime = regexp.MustCompile(`nearest good times? (?:is|are) (\S+ \S+ \S+)`)
+
+func TestEachFaultIsNamed(t *testing.T) {
+	faults := map[string]func(string) error{
+		"missing": os.Remove,
+		"cut":     func(file string) error { return os.Truncate(file, 30) },
+	}
+	dumps, _ := fs.Glob(os.DirFS(stored), "*/bases/*.rdb.zst")
+	segments, _ := fs.Glob(os.DirFS(stored), "*/log/*/*")
+	// The first segment precedes all bases, and nothing tells that the last has ever existed.
+	for _, name := range append(dumps, segments[1:len(segments)-1]...) {
+		for kind, cause := range faults {
+			offset := path.Base(name)[:19]
+			t.Run(kind+" "+offset, func(t *testing.T) {
+				folder := t.TempDir()
+				must(t, os.CopyFS(folder, os.DirFS(stored)))
+				must(t, cause(filepath.Join(folder, name)))
+				r, _ := open(t, folder)
+				if err := r.Verify(t.Context(), Request{}); err == nil || !strings.Contains(err.Error(), offset) {
+					t.Errorf("verify says %v", err)
+				}
+				for _, second := range []int64{first + 1, last - 1} {
+					if err := restore(t, folder, second); err != nil {
+						checkAdvice(t, folder, offset, err.Error())
+					}
+				}
+			})
+		}
+	}
+}
+
+func checkAdvice(t *testing.T, folder, offset, refusal string) {
+	t.Helper()
+	advice := goodTime.FindStringSubmatch(refusal)
+	if advice == nil || !strings.Contains(refusal, offset) {
+		t.Fatalf("the refusal is: %s", refusal)
+	}
+	at, err := aof.ParseTime(advice[1], time.Now())
+	must(t, err)
+	must(t, restore(t, folder, at.Unix()))
+}
