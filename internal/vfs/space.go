@@ -1,6 +1,7 @@
 package vfs
 
 import (
+	"cmp"
 	"os"
 	"syscall"
 )
@@ -8,17 +9,30 @@ import (
 // Space returns the bytes available to the process on the file system that holds folder, and its total size. known is
 // false if the file system does not report them.
 func Space(fsys FS, folder string) (free, total int64, known bool) {
+	s := spaceAt(fsys, folder)
+	return s.available, s.total, s.total > 0
+}
+
+// space describes a file system, in bytes. unused exceeds available by what is left of the reserve for root.
+type space struct{ available, unused, total int64 }
+
+func spaceAt(fsys FS, folder string) space {
 	f, err := fsys.Open(folder)
 	if err != nil {
-		return 0, 0, false
+		return space{}
 	}
 	defer func() { _ = f.Close() }() // Nothing was written, so Close cannot lose data.
 	var stat syscall.Statfs_t
 	file, isReal := osFile(f)
 	if !isReal || syscall.Fstatfs(int(file.Fd()), &stat) != nil || stat.Blocks == 0 {
-		return 0, 0, false
+		return space{}
 	}
-	return int64(stat.Bavail) * stat.Bsize, int64(stat.Blocks) * stat.Bsize, true
+	return spaceOf(&stat)
+}
+
+func spaceOf(stat *syscall.Statfs_t) space {
+	unit := cmp.Or(stat.Frsize, stat.Bsize) // Bsize is the best size for a transfer, which may be far larger.
+	return space{int64(stat.Bavail) * unit, int64(stat.Bfree) * unit, int64(stat.Blocks) * unit}
 }
 
 // SameDisk reports whether two names lie on one file system. It assumes so if it cannot tell.
