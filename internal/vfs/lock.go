@@ -7,7 +7,9 @@ import (
 
 // Lock takes an exclusive flock on f until it is closed, and fails at once if another process holds it. It does nothing
 // unless f is a real file, from OS.
-func Lock(f File) error {
+func Lock(f File) error { return flock(f, syscall.LOCK_EX) }
+
+func flock(f File, how int) error {
 	file, ok := osFile(f)
 	if !ok {
 		return nil
@@ -17,7 +19,7 @@ func Lock(f File) error {
 		return err
 	}
 	var result error
-	err = conn.Control(func(fd uintptr) { result = syscall.Flock(int(fd), syscall.LOCK_EX|syscall.LOCK_NB) })
+	err = conn.Control(func(fd uintptr) { result = syscall.Flock(int(fd), how|syscall.LOCK_NB) })
 	if err != nil {
 		return err
 	}

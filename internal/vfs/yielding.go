@@ -15,27 +15,30 @@ func IsFull(err error) bool { return errors.Is(err, syscall.ENOSPC) || errors.Is
 // and is repeated. Sync is not, since the kernel may have dropped the pages of a failed one.
 type Yielding struct {
 	FS
-	// MakeRoom deletes something from the disk that holds folder, and reports whether it has. Calls do not overlap.
-	MakeRoom func(folder string) bool
+	// MakeRoom deletes something from the disk that holds folder, and reports whether it has. bytes is how much
+	// the operation has yet to write, or 1 if it is no write. Calls do not overlap.
+	MakeRoom func(folder string, bytes int64) bool
 
 	full sync.Mutex
 }
 
 // retry repeats op, which has ended with err, for as long as it finds the disk full and room can be made.
-func (y *Yielding) retry(name string, err error, op func() error) error {
+func (y *Yielding) retry(name string, err error, op func() (left int, err error)) error {
 	if !IsFull(err) {
 		return err
 	}
 	y.full.Lock()
 	defer y.full.Unlock()
 	for { // The first try needs no deletion if another writer has just made room.
-		if err = op(); !IsFull(err) || !y.MakeRoom(path.Dir(name)) {
+		if left, err := op(); !IsFull(err) || !y.MakeRoom(path.Dir(name), int64(left)) {
 			return err
 		}
 	}
 }
 
-func (y *Yielding) try(name string, op func() error) error { return y.retry(name, op(), op) }
+func (y *Yielding) try(name string, op func() error) error {
+	return y.retry(name, op(), func() (int, error) { return 1, op() })
+}
 
 // Create implements FS.
 func (y *Yielding) Create(name string, perm fs.FileMode) (File, error) {
@@ -80,10 +83,10 @@ func (f *yieldingFile) Write(p []byte) (int, error) {
 	if err == nil {
 		return n, nil
 	}
-	err = f.fs.retry(f.name, err, func() error {
+	err = f.fs.retry(f.name, err, func() (int, error) {
 		more, err := f.File.Write(p[n:])
 		n += more
-		return err
+		return len(p) - n, err
 	})
 	return n, err
 }

@@ -48,6 +48,7 @@ func OpenArchive(fsys vfs.FS, name string) (a *Archive, err error) {
 	for range openTries {
 		a = &Archive{Folder: path.Dir(name)}
 		if err = a.open(fsys, name); err == nil {
+			a.pin()
 			return a, nil
 		}
 		a.Close()
@@ -56,6 +57,15 @@ func OpenArchive(fsys vfs.FS, name string) (a *Archive, err error) {
 		}
 	}
 	return nil, err
+}
+
+// pin tells a server with a full disk that deleting the files would not help.
+func (a *Archive) pin() {
+	for _, g := range a.generations {
+		for _, p := range g.parts {
+			vfs.Pin(p.File)
+		}
+	}
 }
 
 // findLog returns the path of the manifest in directory name, or name itself if that is a file.

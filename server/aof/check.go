@@ -68,6 +68,8 @@ type checker struct {
 	whole bool
 	// baseBytes is the size of the base, or 0 without one.
 	baseBytes int64
+	// baseMatches is true once an increment has confirmed baseBytes. After a Join, later ones name other bases.
+	baseMatches bool
 	// strict is true if the last replication position annotation read so far names an in-sync set, which means strict
 	// mode.
 	strict bool
@@ -242,10 +244,12 @@ func (c *checker) one(file, name, kind string, last bool) error {
 // checksums reports a checksum mismatch, or a base of the wrong size. A repair only warns of it: the file may have been
 // edited on purpose, and truncating it there would lose everything that follows.
 func (c *checker) checksums(read *Reader, name string) error {
-	switch noted := read.BaseBytes(); {
+	noted := read.BaseBytes()
+	c.baseMatches = c.baseMatches || noted != 0 && noted == c.baseBytes
+	switch {
 	case read.Mismatch() != nil:
 		c.say("AOF %s is damaged or was edited: %s", name, read.Mismatch())
-	case c.whole && noted != 0 && noted != c.baseBytes:
+	case c.whole && noted != 0 && !c.baseMatches:
 		c.say("The base is damaged or was edited: it has %d bytes, and AOF %s continues one of %d", c.baseBytes, name, noted)
 	default:
 		return nil

@@ -150,7 +150,7 @@ func (r *rig) rewrite(starts bool) error {
 	err = r.base(cut)(folder, w.BaseName())
 	r.add()
 	if err == nil && r.keepReplaced {
-		_ = w.KeepReplaced(r.fs, true, time.Time{}) // The rewrite continues even if this fails.
+		_ = w.KeepReplaced(r.fs, aof.Ending{Restored: true, Continued: !starts}) // The rewrite continues even if this fails.
 	}
 	if err == nil {
 		err = w.Finish(r.keep)

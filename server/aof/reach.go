@@ -14,8 +14,8 @@ const reachBytes = 16 << 10
 // Reach finds out how far back an AOF and the replaced ones beside it go. Unlike an [Archive], it reads only the first
 // bytes of each, and those of a replaced AOF only once. The zero value is ready for use.
 type Reach struct {
-	// starts has the result of startOf for each replaced AOF, by its folder.
-	starts map[string]int64
+	// starts has the result of startOf for each replaced AOF, by its folder and the one before, which a Join removes.
+	starts map[[2]string]int64
 }
 
 // Oldest returns the Unix time from which on every second can be recovered, or 0 if the AOF with the given manifest
@@ -24,18 +24,19 @@ func (r *Reach) Oldest(fsys vfs.FS, manifest string) int64 {
 	oldest := startOf(fsys, manifest)
 	list, _ := ListReplaced(fsys, path.Dir(manifest)) // What cannot be listed cannot be reached.
 	known := r.starts
-	r.starts = map[string]int64{}
-	for _, log := range slices.Backward(list) {
+	r.starts = map[[2]string]int64{}
+	for i, log := range slices.Backward(list) {
 		const slack = 1 // A rewrite reads the clock twice: for its snapshot, and for its first timestamp.
 		until := log.Until.Unix()
 		if oldest == 0 || oldest > until+slack {
 			break
 		}
-		start, found := known[log.Folder]
+		key := [2]string{log.Folder, list[max(i-1, 0)].Folder}
+		start, found := known[key]
 		if !found {
 			start = startOf(fsys, path.Join(log.Folder, path.Base(manifest)))
 		}
-		r.starts[log.Folder] = start
+		r.starts[key] = start
 		if start == 0 {
 			break
 		}

@@ -1,6 +1,7 @@
 package aof
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -60,10 +61,19 @@ func ListReplaced(fsys vfs.FS, folder string) (list []Replaced, err error) {
 	return list, err
 }
 
+// Ending says how the AOF that a rewrite replaces has ended.
+type Ending struct {
+	// At is when the files stopped taking writes, or zero if they have all up to the rewrite.
+	At time.Time
+	// Restored adds the [RestoredMarker].
+	Restored bool
+	// Continued is true if a replay of the files gives exactly the data of the new base, which allows a [Join].
+	Continued bool
+}
+
 // KeepReplaced hard-links the AOF files that Finish is going to remove into a folder under "replaced". Call it before
-// Finish. restored adds the [RestoredMarker]. ended is when the files stopped taking writes, or zero if they
-// have all up to the rewrite. It may block.
-func (w *Rewrite) KeepReplaced(fsys vfs.FS, restored bool, ended time.Time) error {
+// Finish. It may block.
+func (w *Rewrite) KeepReplaced(fsys vfs.FS, how Ending) error {
 	l := w.log
 	if err := l.awaitNewIncrement(); err != nil {
 		return err
@@ -76,13 +86,15 @@ func (w *Rewrite) KeepReplaced(fsys vfs.FS, restored bool, ended time.Time) erro
 		return nil
 	}
 	parent := l.path(replacedFolder)
-	if ended.IsZero() {
-		ended = w.snapshotAt
-	}
+	ended := cmp.Or(how.At, w.snapshotAt)
 	folder := path.Join(parent, fmt.Sprintf("%s-%d", ended.UTC().Format(replacedLayout), m.baseSeq+1))
 	err := fsys.MkdirAll(folder, 0o755)
-	if err == nil && restored {
+	if err == nil && how.Restored {
 		err = datafile.Write(fsys, path.Join(folder, RestoredMarker), nil, 0o666, datafile.Vacant(fsys))
+	}
+	if err == nil && how.Continued {
+		next := []byte(FingerprintOf(fsys, l.path(w.base)))
+		err = datafile.Write(fsys, path.Join(folder, continuedMarker), next, 0o666, datafile.Vacant(fsys))
 	}
 	for _, p := range m.Parts() {
 		if err == nil {
@@ -154,4 +166,9 @@ func RemoveReplaced(fsys vfs.FS, folder string) error {
 
 func isManifestName(name string) bool {
 	return strings.HasSuffix(name, ".manifest") && !strings.HasPrefix(name, "temp-")
+}
+
+// IsBookkeeping reports whether the named file in an AOF's folder is a manifest or a marker, and so holds no data.
+func IsBookkeeping(name string) bool {
+	return isManifestName(name) || name == RestoredMarker || name == continuedMarker
 }

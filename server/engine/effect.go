@@ -55,7 +55,13 @@ func (c *Call) lastingArgv() [][]byte {
 	return c.Argv
 }
 
-// unmuted returns the sinks in to, minus those that a calling script or module has switched off.
-func (c *Call) unmuted(to effects.Sinks) effects.Sinks { return to &^ c.muted }
+// unmuted returns the sinks in to, minus those that a calling script or module has switched off. It notes a write
+// that thus bypasses the AOF.
+func (c *Call) unmuted(to effects.Sinks) effects.Sinks {
+	if to&c.muted&effects.ToAOF != 0 {
+		c.Server.Effects.NoteGap()
+	}
+	return to &^ c.muted
+}
 
 var wordDel = effects.Deletion(false)

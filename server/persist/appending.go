@@ -28,7 +28,7 @@ type appender struct {
 	// folder is the directory of the AOF's parts. It is empty until the manifest there has been read.
 	folder string
 	// base identifies the AOF's first part; see auxLogged.
-	base fingerprint
+	base aof.Fingerprint
 	// work tells the KeepLog goroutine that it has work. Its capacity is 1.
 	work chan struct{}
 	// files is held by any goroutine that closes or replaces the AOF's files.
@@ -380,7 +380,7 @@ func (a *appender) RewriteLog(inExec bool) (string, error) {
 }
 
 // tendSetAside holds the kept files within their limits, and measures them for INFO. The returned channel fires when it
-// should run again, and is nil if nothing is kept.
+// should run again, and is nil if nothing is to be kept.
 func (a *appender) tendSetAside() <-chan time.Time {
 	a.files.Lock()
 	defer a.files.Unlock()
@@ -404,6 +404,8 @@ func (a *appender) tendSetAside() <-chan time.Time {
 		return time.After(min(time.Until(a.keeper.Policy().Due(logs[0])), relistEvery))
 	case len(a.keeper.Usage().Items) > 0:
 		return time.After(relistEvery)
+	case a.keeper.Policy().Past > 0: // The keeper has to know the disk before a passing file appears.
+		return time.After(retrimEvery)
 	}
 	return nil
 }

@@ -42,16 +42,16 @@ func (a *appender) loggedAux() []snapshot.Aux {
 
 // noteBase records the fingerprint of the AOF's present base. It takes the engine lock itself.
 func (a *appender) noteBase() {
-	var base fingerprint
+	var base aof.Fingerprint
 	if files, err := a.aof.Files(); err == nil {
-		base = fingerprintOf(a.fs, files.First)
+		base = aof.FingerprintOf(a.fs, files.First)
 	}
 	a.Hold(func() { a.base = base })
 }
 
 // snapshotFile is what the file system and the aux fields say about a file.
 type snapshotFile struct {
-	content  fingerprint
+	content  aof.Fingerprint
 	bytes    int64
 	modified time.Time
 	aux      map[string]string
@@ -65,7 +65,7 @@ func examine(fsys vfs.FS, name string) (found snapshotFile) {
 	defer func() { _ = f.Close() }() // The file is only read.
 	if info, err := f.Stat(); err == nil {
 		whole := aof.Extent{Sized: aof.Sized{Size: info.Size()}, File: f}
-		found = snapshotFile{fingerprintOf(fsys, name), info.Size(), info.ModTime(), whole.Aux()}
+		found = snapshotFile{aof.FingerprintOf(fsys, name), info.Size(), info.ModTime(), whole.Aux()}
 	}
 	return found
 }
@@ -79,8 +79,8 @@ func (f snapshotFile) stamp() core.Stamp {
 }
 
 // logged compares the field auxLogged with an AOF of the given base and size.
-func (f snapshotFile) logged(base fingerprint, bytes int64) core.Logged {
-	var loggedBase fingerprint
+func (f snapshotFile) logged(base aof.Fingerprint, bytes int64) core.Logged {
+	var loggedBase aof.Fingerprint
 	var loggedBytes int64
 	switch _, err := fmt.Sscan(f.aux[auxLogged], &loggedBase, &loggedBytes); {
 	case f.aux[auxLogged] == notLogged:

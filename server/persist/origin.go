@@ -56,6 +56,7 @@ func spans(list []repl.Span) []rule.Span {
 func (r *replay) noteOrigin() {
 	if r.damaged {
 		r.preserver.damaged = true
+		r.engine.Effects.NoteGap()
 	} else if r.history.Active() {
 		r.history.AddEarlier(r.earlier...)
 	}

@@ -62,7 +62,7 @@ type setAsideCopy struct {
 // relistEvery is how often the kept files are rescanned, to detect low disk space and files deleted by hand.
 const relistEvery = 5 * time.Second
 
-// retrimEvery takes the place of relistEvery after a failure.
+// retrimEvery takes the place of relistEvery after a failure, and while history is on but none is kept yet.
 const retrimEvery = time.Minute
 
 // SetAsideFolder returns the folder that holds the set-aside data. It implements persistence.SetAsideFiles.
@@ -75,7 +75,7 @@ func (p *preserver) SetAsideFolder() setaside.Folder {
 func (p *preserver) instructKeeper() {
 	c := p.config
 	p.keeper.SetPolicy(setaside.Policy{
-		Dir: shell.PathInDir(c, "."), LogFolder: shell.PathInDir(c, c.Appenddirname),
+		Dir: shell.PathInDir(c, "."), LogFolder: shell.PathInDir(c, c.Appenddirname), DataFile: p.DataFile(),
 		ItemsMax: c.SetAsideMaxItems, BytesMax: c.SetAsideMaxBytes, KeptMax: c.KeptMaxBytes,
 		Past: time.Duration(c.AofKeepReplacedSeconds) * time.Second, Insists: !p.known || p.wasStrict,
 	})

@@ -5,7 +5,9 @@ import (
 	"time"
 
 	"valkey/configs"
+	"valkey/internal/vfs"
 	"valkey/server/aof"
+	"valkey/server/engine"
 )
 
 // past is what the server knows about the earlier states that its AOFs can recover. The engine lock guards all but
@@ -17,6 +19,10 @@ type past struct {
 	// ended is when the AOF was switched off, until a new one has replaced it. Otherwise it is zero.
 	ended time.Time
 
+	// gapsAtBase and gapsAtRewrite are the counts of [effects.Log.Gaps] at the snapshots of the AOF's base, and of the
+	// latest rewrite.
+	gapsAtBase, gapsAtRewrite uint64
+
 	reach aof.Reach
 	// oldest is the last result of reach.
 	oldest int64
@@ -26,20 +32,29 @@ type past struct {
 }
 
 // keepReplaced preserves the AOF files that w is about to replace, for aof-keep-replaced-seconds, or so that another
-// point can be chosen after a restore. A failure does not stop the rewrite, which may be what frees the disk.
-func (p *past) keepReplaced(w *aof.Rewrite) {
-	var restored, wanted bool
-	var ended time.Time
+// point can be chosen after a restore. A failure does not stop the rewrite, which may be what frees the disk. complete
+// says that the files have taken every effect up to the rewrite.
+func (p *past) keepReplaced(w *aof.Rewrite, complete bool) {
+	var how aof.Ending
+	wanted := false
 	p.Hold(func() {
-		ended = p.ended
-		restored = p.restored && p.config.SetAside != configs.SetAsideNo
-		wanted = restored || p.config.AofKeepReplacedSeconds > 0
+		how = aof.Ending{
+			At: p.ended, Restored: p.restored && p.config.SetAside != configs.SetAsideNo,
+			// A C module can change data without an effect. Without a timestamp, only its base would date the new AOF.
+			Continued: complete && !p.restored && p.gapsAtBase == p.gapsAtRewrite && p.config.AofTimestampEnabled &&
+				engine.Feature[Libraries](&p.engine.Parts) == nil,
+		}
+		wanted = how.Restored || p.config.AofKeepReplacedSeconds > 0
 	})
 	if !wanted {
 		return
 	}
-	if err := w.KeepReplaced(p.keeper.Folder().FS, restored, ended); err != nil {
+	err := w.KeepReplaced(p.keeper.Folder().FS, how)
+	if err != nil {
 		p.log.Warn().Err(err).Msg("Cannot keep the replaced AOF files, so no time before this rewrite can be gone back to")
+	}
+	if vfs.IsFull(err) {
+		p.keeper.NoteCut(time.Now())
 	}
 }
 

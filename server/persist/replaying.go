@@ -60,8 +60,8 @@ type replay struct {
 	isSetAside bool
 	// earlier lists the former replication histories that the base includes.
 	earlier []repl.Span
-	// notedBase is the size that the base file should have according to the AOF file that was read last, or 0 if that file
-	// does not say.
+	// notedBase is the size that the base file should have according to the first AOF file that says so, or 0. After an
+	// [aof.Join], later files name other bases.
 	notedBase int64
 }
 
@@ -180,7 +180,7 @@ func (r *replay) content(f vfs.File, p aof.Sized, last bool) error {
 	}
 	valid, err := r.commands(p.Name, in.Next, offset)
 	r.checkpoint.end = valid
-	r.notedBase = in.BaseBytes()
+	r.notedBase = cmp.Or(r.notedBase, in.BaseBytes())
 	if m := in.Mismatch(); m != nil {
 		r.damaged = true
 		r.log.Warn().Str("file", p.Name).Int64("from", m.From).Int64("to", m.To).

@@ -104,6 +104,7 @@ func (s *Storage) Reload(r engine.Reload) error {
 			return engine.ErrSaveFailed
 		}
 	}
+	s.engine.Effects.NoteGap()
 	dirty := s.engine.Keyspace.Dirty()
 	loaded, found, err := s.reloadFile(r)
 	if errors.Is(err, errUnrelated) {

@@ -118,17 +118,19 @@ func (a *appender) tryRewrite(ctx context.Context, request rewriteRequest) (r sn
 // finishRewrite replaces the AOF's old files by the new ones. It aborts w instead if err is not nil or the rewrite was
 // cancelled.
 func (a *appender) finishRewrite(w *aof.Rewrite, request rewriteRequest, err error) error {
-	keep := false
+	keep, complete := false, false
 	a.Hold(func() {
 		keep = a.config.AofDisableAutoGc
+		complete = a.fed && !request.starts && !a.aof.Status().Doubtful
 		err = cmp.Or(err, a.request.ended)
 	})
 	if err == nil {
-		a.past.keepReplaced(w)
+		a.past.keepReplaced(w, complete)
 		err = w.Finish(keep)
 	}
 	if err == nil {
 		a.Hold(func() {
+			a.past.gapsAtBase = a.past.gapsAtRewrite
 			if !a.stops { // Otherwise these facts are about the new files, which have been left meanwhile.
 				a.past.restored, a.past.ended = false, time.Time{}
 			}
@@ -161,12 +163,18 @@ func (a *appender) snapshotForLog(ctx context.Context, w *aof.Rewrite, request r
 		return err
 	}
 	a.job = job
-	w.Switch(a.position())
+	a.switchTo(w)
 	if request.starts {
 		a.feedLog(true)
 	}
 	a.announce(observe.BackgroundBase, nil)
 	return nil
+}
+
+// switchTo directs all later writes to the new increment of w.
+func (a *appender) switchTo(w *aof.Rewrite) {
+	w.Switch(a.position())
+	a.past.gapsAtRewrite = a.engine.Effects.Gaps()
 }
 
 // adoptWithLog restarts the stopped AOF with file, a snapshot from a full sync, as its base, which avoids a rewrite.
@@ -201,7 +209,7 @@ func (a *appender) adoptWithLog(file string, quit <-chan struct{}, take func() e
 			logErr = fmt.Errorf("the copy is not taken: %w: %w", err, ErrUnwanted)
 		}
 		if logErr = cmp.Or(logErr, a.request.ended); logErr == nil {
-			w.Switch(a.position())
+			a.switchTo(w)
 			a.feedLog(true)
 			// Matched by Valkey's tests: the whole text.
 			a.log.Info().Str("file", w.BaseName()).Msg("Reused RDB file from primary sync as AOF base file")

@@ -151,14 +151,14 @@ func (p *preserver) dumpWithData(name string) int64 {
 // keepDump sets the named RDB file aside, unless it has no key, and returns the item that has it. It does not need the
 // engine lock.
 func (p *preserver) keepDump(name string, reason rule.Reason) (item string, err error) {
-	bytes, content := p.dumpWithData(name), fingerprintOf(p.fs, name)
+	bytes, content := p.dumpWithData(name), aof.FingerprintOf(p.fs, name)
 	p.dumps.claim(name, content) // After a failure, the caller gives the file up or stops the server.
 	if bytes == 0 {
 		return "", nil
 	}
 	items, _ := p.keeper.List() // If the folder cannot be listed, adding an item will fail too, and report the error.
 	for _, it := range items {
-		if content != "" && fingerprintOf(p.fs, path.Join(it.Path, setaside.DumpFile)) == content {
+		if content != "" && aof.FingerprintOf(p.fs, path.Join(it.Path, setaside.DumpFile)) == content {
 			return it.Name, nil
 		}
 	}

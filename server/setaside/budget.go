@@ -2,6 +2,7 @@ package setaside
 
 import (
 	"errors"
+	"math"
 	"path"
 	"slices"
 	"time"
@@ -13,13 +14,14 @@ import (
 
 // This file decides what gives way to what. From the most dispensable to the least:
 //
-//  1. AOFs that a rewrite has replaced, the oldest first;
-//  2. AOFs that a restore has replaced;
-//  3. set-aside items, unless the policy insists on them;
-//  4. the files that the server needs in order to serve.
+//  1. the base of a replaced AOF that continues another;
+//  2. AOFs that a rewrite has replaced, the oldest first;
+//  3. AOFs that a restore has replaced;
+//  4. set-aside items, unless the policy insists on them;
+//  5. the files that the server needs in order to serve.
 //
-// Trim keeps the first two within the budget. No forecast can promise room, since data grows and others share the disk,
-// so a write that finds the disk full also deletes what ranks below it.
+// Trim keeps the first three within the budget. No forecast can promise room, since data grows and others share the
+// disk, so a write that finds the disk full also deletes what ranks below it, if that can help.
 
 const (
 	// restoredPast is the least time for which the AOF that a restore has replaced stays.
@@ -28,35 +30,79 @@ const (
 	yieldBytesMin = 1 << 20
 )
 
-// Trim deletes the replaced AOFs that are due or exceed the budget, updates the Usage, and returns those that stay. It
-// must not run while one is being made.
+// Trim deletes the replaced AOFs that are due, shrinks the rest to the budget, updates the Usage, and returns those
+// that stay. It must not run while one is being made.
 func (k *Keeper) Trim(now time.Time) (staying []Item, err error) {
-	p := k.Policy()
-	logs, err := k.Folder().Replaced()
-	excess := bytesOf(logs) - k.room(p.LogFolder, logs).ForReplaced()
-	gone := map[string]bool{}
-	remove := func(it Item) {
-		failure := aof.RemoveReplaced(k.disk, it.Path)
-		err, gone[it.Name] = errors.Join(err, failure), failure == nil
-		excess -= it.Bytes()
-	}
+	k.shrinking.Lock()
+	defer k.shrinking.Unlock()
+	p, f := k.Policy(), k.folderOn(k.disk)
+	f.completeJoins()
+	logs, err := f.Replaced()
 	for _, it := range logs {
-		if !now.Before(p.Due(it)) {
-			remove(it)
+		if !now.Before(p.Due(it)) || f.isLeftover(it) {
+			err = errors.Join(err, aof.RemoveReplaced(k.disk, it.Path))
 		}
 	}
-	for _, it := range byRank(logs) {
-		if excess > 0 && !gone[it.Name] {
-			remove(it)
-			k.yielded(it)
-		}
+	k.reserves.Shortfall(k.disk, p.Dir) // A reserve has to be seen before its disk is full.
+	shortfall := k.reserves.Shortfall(k.disk, p.LogFolder)
+
+	logs, _ = f.Replaced() // The first listing has reported any error.
+	if !k.hasTrimmed {     // An earlier process has granted what is there.
+		k.held, k.hasTrimmed = bytesOf(logs), true
 	}
-	staying = slices.DeleteFunc(logs, func(it Item) bool { return gone[it.Name] })
+	room := k.room(p.LogFolder, logs)
+	budget := room.ForReplaced(k.held, k.passing(now, room))
+	if bytesOf(logs) > budget {
+		err = errors.Join(err, k.shrink(logs, f.describe(logs, shortfall), budget))
+		logs, _ = f.Replaced()
+	}
+	k.held = bytesOf(logs)
+	k.NoteCut(f.syncCut(k.Usage().Cut, now.Add(-p.Past)))
+
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.mu.usage.ReplacedBytes = bytesOf(staying)
-	k.mu.usage.RewrittenBytes = bytesOf(withReason(staying, core.Rewritten))
-	return staying, err
+	k.mu.usage.ReplacedBytes = k.held
+	k.mu.usage.RewrittenBytes = max(bytesOf(withReason(logs, core.Rewritten))-shortfall, 0)
+	return logs, err
+}
+
+// passing returns the size of the files on the AOF's disk that are expected to go again soon.
+func (k *Keeper) passing(now time.Time, room core.Room) int64 {
+	if room.Total == 0 {
+		return 0
+	}
+	p, current := k.Policy(), k.Folder().current()
+	own, dumpBytes := current.Bytes(), sizesOf(current).Base
+	if info, err := k.disk.Stat(p.DataFile); err == nil && vfs.SameDisk(k.disk, p.DataFile, p.LogFolder) {
+		own += info.Size()
+		dumpBytes = max(dumpBytes, info.Size())
+	}
+	return k.neighbours.Passing(now, room.Total-room.Free-room.Bytes-own, dumpBytes)
+}
+
+// shrink makes logs fit into budget. sizes describes them.
+func (k *Keeper) shrink(logs []Item, sizes []core.Log, budget int64) (err error) {
+	plan := core.Shrink(sizes, budget)
+	for _, i := range plan.Drop {
+		err = errors.Join(err, k.drop(logs[i]))
+	}
+	for _, i := range plan.Join {
+		if aof.Join(k.disk, logs[i-1].Path, logs[i].Path) != nil { // The file system may have no hard links.
+			logs = k.Folder().relist(logs)
+			return errors.Join(err, k.shrink(logs, k.Folder().describe(logs, math.MaxInt64), budget))
+		}
+	}
+	return err
+}
+
+// drop deletes a replaced AOF before it is due.
+func (k *Keeper) drop(log Item) error {
+	if err := aof.RemoveReplaced(k.disk, log.Path); err != nil {
+		return err
+	}
+	k.NoteCut(log.Time)
+	k.yielded(log)
+	return nil
 }
 
 // Due returns when a replaced AOF is to be deleted.
@@ -71,46 +117,80 @@ func (p Policy) Due(log Item) time.Time {
 	return log.Time.Add(stays)
 }
 
-// byRank returns replaced AOFs in the order in which they give way.
-func byRank(logs []Item) []Item {
-	return slices.Concat(withReason(logs, core.Rewritten), withReason(logs, core.Restored))
-}
-
 func withReason(items []Item, reason core.Reason) []Item {
 	return slices.DeleteFunc(slices.Clone(items), func(it Item) bool { return it.Reason != reason })
 }
 
-// yieldReplaced deletes one replaced AOF from the disk that holds folder, if there is one.
-func (k *Keeper) yieldReplaced(folder string) bool {
-	logs, _ := k.Folder().Replaced() // The writer reports the full disk.
-	return k.yieldFirst(byRank(logs), folder, func(it Item) bool { return it.Form == Log })
-}
-
-// yieldItem deletes the oldest set-aside item that is worth it from the disk that holds folder, if the policy allows.
-func (k *Keeper) yieldItem(folder string) bool {
-	items, _ := k.Folder().ListAll() // The writer reports the full disk.
-	return !k.Policy().Insists && k.yieldFirst(items, folder, func(it Item) bool { return k.frees(it) >= yieldBytesMin })
-}
-
-func (k *Keeper) yieldFirst(items []Item, folder string, mayGo func(Item) bool) bool {
+// makeRoom deletes something from the disk that holds folder, and reports whether it has. It deletes nothing unless all
+// that may go would make room for bytes. withItems counts the set-aside items among that.
+func (k *Keeper) makeRoom(folder string, bytes int64, withItems bool) bool {
 	if k.Policy() == (Policy{}) {
 		return false
 	}
-	for _, it := range items {
-		if mayGo(it) && vfs.SameDisk(k.disk, it.Path, folder) && k.folderOn(k.disk).Delete(it.Name) == nil {
-			k.yielded(it)
-			return true
-		}
+	k.shrinking.Lock()
+	defer k.shrinking.Unlock()
+	f := k.folderOn(k.disk)
+	shortfall := k.reserves.Shortfall(k.disk, folder)
+	logs, items, freed := f.worthDeleting(folder, withItems)
+	switch {
+	case freed < shortfall+max(bytes, 1):
+		return false
+	case len(logs) > 0:
+		return k.shrink(logs, sparingRestored(f.describe(logs, shortfall)), bytesOf(logs)-shortfall-max(bytes, 1)) == nil
+	case f.Delete(items[0].Name) != nil:
+		return false
 	}
-	return false
+	k.yielded(items[0])
+	return true
 }
 
-// frees returns the disk space that deleting an item would free. A file that has another name frees none.
-func (k *Keeper) frees(it Item) (bytes int64) {
+// sparingRestored keeps the logs that restores have replaced out of joins. Nothing tells how much more a full disk will
+// need, and such a log must not have to go for the size of its predecessors.
+func sparingRestored(logs []core.Log) []core.Log {
+	for i, l := range logs {
+		logs[i].Joinable = l.Joinable && !l.Restored
+	}
+	return logs
+}
+
+// worthDeleting returns the replaced AOFs and items whose deletion would make room on the disk that holds folder, and
+// how much.
+func (f Folder) worthDeleting(folder string, withItems bool) (logs, items []Item, freed int64) {
+	all, _ := f.Replaced() // The writer reports the full disk.
+	if withItems {
+		more, _ := f.ListAll()
+		all = append(all, more...)
+	}
+	all = slices.DeleteFunc(all, func(it Item) bool { return !vfs.SameDisk(f.FS, it.Path, folder) })
+	var names []string
+	for _, it := range all {
+		names = append(names, it.dataPaths()...)
+	}
+	freeable := vfs.Freeable(f.FS, names)
+	for _, it := range all {
+		bytes := int64(0)
+		for _, name := range it.dataPaths() {
+			bytes += freeable[name]
+		}
+		switch {
+		case isReplaced(it.Name) && it.Form == Log && bytes > 0:
+			logs = append(logs, it)
+		case !isReplaced(it.Name) && bytes >= yieldBytesMin:
+			items = append(items, it)
+		default:
+			continue
+		}
+		freed += bytes
+	}
+	return logs, items, freed
+}
+
+// dataPaths returns the paths of an item's files, except for an AOF's manifest and markers.
+func (it Item) dataPaths() (paths []string) {
 	for _, f := range it.Files {
-		if vfs.Links(k.disk, path.Join(it.Path, f.Name)) == 1 {
-			bytes += f.Bytes
+		if !aof.IsBookkeeping(f.Name) {
+			paths = append(paths, path.Join(it.Path, f.Name))
 		}
 	}
-	return bytes
+	return paths
 }

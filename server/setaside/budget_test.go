@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"valkey/internal/vfs"
 	"valkey/server/aof"
 )
 
@@ -46,5 +47,39 @@ func TestTrim(t *testing.T) {
 		if items := wholeItems(t, disk); fmt.Sprint(ages) != c.want || items != 1 {
 			t.Errorf("%+v leaves %d items, and logs of %v hours", c, items, ages)
 		}
+	}
+}
+
+func TestNothingGoesInVain(t *testing.T) {
+	for name, c := range map[string]struct {
+		needed                 int64
+		isRead, isLinked, goes bool
+	}{
+		"it makes room":              {needed: 1000, goes: true},
+		"it is too small":            {needed: 1 << 30},
+		"a dump is reading it":       {needed: 1, isRead: true},
+		"its file has a second name": {needed: 1, isLinked: true},
+	} {
+		disk, dir := vfs.OS{}, t.TempDir()
+		log := dir + "/replaced/" + sampleNote.Time.Format(nameLayout) + "-1"
+		err := errors.Join(disk.MkdirAll(log, 0o755), WriteFile(disk, log+"/b", make([]byte, 1000)),
+			WriteFile(disk, log+"/a.manifest", []byte("file b seq 1 type b\n")))
+		if c.isLinked {
+			err = errors.Join(err, disk.Link(log+"/b", dir+"/b"))
+		}
+		archive, openErr := aof.OpenArchive(disk, log)
+		if err = errors.Join(err, openErr); err != nil {
+			t.Fatal(err)
+		}
+		if !c.isRead {
+			archive.Close()
+		}
+		k := NewKeeper(disk, func(Item) {})
+		k.SetPolicy(Policy{Dir: dir, LogFolder: dir})
+		made := k.makeRoom(dir, c.needed, true)
+		if _, err := disk.Stat(log); made != c.goes || (err != nil) != c.goes {
+			t.Errorf("%s: room is made: %v (%v)", name, made, err)
+		}
+		archive.Close()
 	}
 }

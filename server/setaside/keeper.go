@@ -12,6 +12,8 @@ import (
 type Policy struct {
 	// Dir and LogFolder are those of [Folder].
 	Dir, LogFolder string
+	// DataFile is the path of the RDB file.
+	DataFile string
 	// ItemsMax, BytesMax and KeptMax are those of [core.Room].
 	ItemsMax, BytesMax, KeptMax int64
 	// Past is for how long a replaced AOF stays.
@@ -24,8 +26,11 @@ type Policy struct {
 type Usage struct {
 	// Items is the result of [Folder.List].
 	Items []Item
-	// ReplacedBytes is the size of all replaced AOFs. RewrittenBytes leaves out those that a restore has replaced.
+	// ReplacedBytes is the size of all replaced AOFs. RewrittenBytes leaves out those that a restore has replaced, and
+	// what would only refill the disk's reserve for root.
 	ReplacedBytes, RewrittenBytes int64
+	// Cut is the end of the latest history that was lost for lack of room, or zero.
+	Cut time.Time
 }
 
 // Keeper holds all that a server keeps beside its data within one budget: set-aside items, DiscardedFile and replaced
@@ -36,6 +41,14 @@ type Keeper struct {
 	disk             vfs.FS
 	// yielded is told of each item that was deleted for the sake of disk space.
 	yielded func(Item)
+
+	// shrinking is held while files are joined or deleted for room. It guards the fields down to hasTrimmed.
+	shrinking  sync.Mutex
+	reserves   vfs.Reserves
+	neighbours core.Neighbours
+	// held is the size of the replaced AOFs after the last Trim.
+	held       int64
+	hasTrimmed bool
 
 	mu struct {
 		sync.Mutex
@@ -49,10 +62,12 @@ type Keeper struct {
 // NewKeeper returns a Keeper, which deletes nothing until it has a Policy: a check tool may run in a server's folder.
 // yielded is called, on any goroutine, for each item that is deleted for the sake of disk space.
 func NewKeeper(disk vfs.FS, yielded func(Item)) *Keeper {
-	k := &Keeper{disk: disk, yielded: yielded}
-	k.keeping = vfs.Yielding{FS: disk, MakeRoom: k.yieldReplaced}
-	k.serving = vfs.Yielding{FS: disk, MakeRoom: func(folder string) bool {
-		return k.yieldReplaced(folder) || k.yieldItem(folder)
+	k := &Keeper{disk: disk, yielded: yielded, reserves: vfs.Reserves{}}
+	k.keeping = vfs.Yielding{FS: disk, MakeRoom: func(folder string, bytes int64) bool {
+		return k.makeRoom(folder, bytes, false)
+	}}
+	k.serving = vfs.Yielding{FS: disk, MakeRoom: func(folder string, bytes int64) bool {
+		return k.makeRoom(folder, bytes, !k.Policy().Insists)
 	}}
 	return k
 }

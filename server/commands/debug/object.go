@@ -135,6 +135,7 @@ func populate(c *engine.Call) error {
 	name := []byte(nil)
 	value := []byte(nil)
 	padded := make([]byte, size)
+	c.Server.Effects.NoteGap()
 	for i := range count {
 		name = strconv.AppendInt(append(append(name[:0], prefix...), ':'), i, 10)
 		w := c.WriteAsIs(c.DynamicKey(name))

@@ -66,6 +66,8 @@ type Log struct {
 	// stream is the replication history, except in tests. It is nil while effects must not reach the replicas.
 	stream  Sink
 	pending Pending
+// gaps counts the calls of NoteGap.
+gaps uint64
 
 	// parsed is the scratch space of report.
 	parsed observe.Effect
@@ -123,6 +125,12 @@ func (l *Log) AOF() Sink { return l.aof }
 
 // SetAOF sets the sink of the append-only file; nil switches it off.
 func (l *Log) SetAOF(s Sink) { l.aof = s }
+
+// NoteGap records that a replay of the append-only file may no longer give the data in memory.
+func (l *Log) NoteGap() { l.gaps++ }
+
+// Gaps counts the calls of NoteGap.
+func (l *Log) Gaps() uint64 { return l.gaps }
 
 // Stream returns the sink of the replicas, or nil.
 func (l *Log) Stream() Sink { return l.stream }

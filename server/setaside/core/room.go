@@ -65,13 +65,15 @@ func (r Room) Unspent() int64 {
 
 func (r Room) halfOfDisk() int64 { return cmp.Or(r.Total/2, unlimited) }
 
-// ForReplaced returns how much the replaced AOFs may take. Unless an operator has set the budget, they leave a quarter
-// of the free space, since they grow unasked, and others may share the disk.
-func (r Room) ForReplaced() int64 {
+// ForReplaced returns how much the replaced AOFs may take. Unless an operator has set the budget, they stop growing at
+// three quarters of the free space, since they grow unasked, and others may share the disk. They never shrink for that
+// reason: held is what they have been granted already. passing is the size of files that count as free space.
+func (r Room) ForReplaced(held, passing int64) int64 {
 	if r.Total == 0 || r.KeptMax > 0 {
 		return r.Unspent()
 	}
-	return min(r.Unspent(), r.Free-r.Free/4)
+	free := r.Free + passing
+	return min(r.Unspent(), max(free-free/4, held))
 }
 
 // Allowance returns how large a new set-aside copy of the data may be, and the limit that keeps it from being larger.

@@ -49,11 +49,12 @@ func TestAllowance(t *testing.T) {
 func TestForReplaced(t *testing.T) {
 	for room, want := range map[Room]int64{
 		{Free: 90, Total: 100, Bytes: 5, Discarded: 2}: 43,
-		{Free: 20, Total: 100}:                         15,
+		{Free: 4, Total: 100}:                          10,
+		{Free: 16, Total: 100}:                         15,
 		{Free: 90, Total: 100, KeptMax: 80}:            80,
 		{Bytes: 90, KeptMax: 80}:                       0,
 	} {
-		if got := room.ForReplaced(); got != want {
+		if got := room.ForReplaced(10, 4); got != want {
 			t.Errorf("%+v: %d, want %d", room, got, want)
 		}
 	}
