@@ -123,16 +123,45 @@ func (a *Archive) addReplaced(fsys vfs.FS, manifestName string) error {
 	}
 	for _, r := range list {
 		g := &generation{name: path.Join(r.Folder, manifestName), until: r.Until.Unix()}
-		m, err := ReadManifest(fsys, g.name)
-		if err == nil && len(m.Parts()) > 0 { // Without parts, the directory is still being created or is being removed.
-			err = a.add(fsys, g, m.Parts())
-		}
-		if err != nil {
+		if err := a.addKept(fsys, g); err != nil {
 			return fmt.Errorf("%s: %w", g.name, err)
 		}
 	}
 	return nil
 }
+
+// addKept adds a replaced AOF. A missing part or a damaged manifest costs only the times that need it.
+func (a *Archive) addKept(fsys vfs.FS, g *generation) error {
+	m, err := ReadManifest(fsys, g.name)
+	if _, isDamaged := errors.AsType[*ManifestError](err); isDamaged {
+		g.parts = []Extent{lost(Part{Name: g.name}, err)}
+		a.generations = append(a.generations, g)
+		return nil
+	}
+	parts := m.Parts()
+	if err != nil || len(parts) == 0 { // Without parts, the directory is still being created or is being removed.
+		return err
+	}
+	if err = a.add(fsys, g, parts); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if again, err := ReadManifest(fsys, g.name); err != nil || !slices.Equal(again.Parts(), parts) {
+		return errRewritten
+	}
+	g.parts = append(g.parts, lost(parts[len(g.parts)], err))
+	return nil
+}
+
+// lost returns a stand-in for a part, whose reads fail with cause.
+func lost(p Part, cause error) Extent { return Extent{Sized{Part: p}, lostFile{cause: cause}} }
+
+type lostFile struct {
+	vfs.File
+	cause error
+}
+
+func (f lostFile) ReadAt([]byte, int64) (int, error) { return 0, f.cause }
+func (lostFile) Close() error                        { return nil }
 
 // add opens the parts of g, and appends g to the archive. It drops the previous generation if that is only a prefix of
 // g, kept by a rewrite that then failed or has not finished yet.

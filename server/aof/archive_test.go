@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"path"
 	"strings"
 	"testing"
 	"time"
@@ -199,6 +200,37 @@ func TestReplacedPartsAreKeptForATime(t *testing.T) {
 		remove(1, 7*time.Minute)
 		if names, _ := fsys.ReadDir(folder); len(names) != 3 {
 			t.Errorf("the folder has %q", names)
+		}
+	}
+}
+
+func TestLostFileCostsOnlyItsOwnTimes(t *testing.T) {
+	whole, logs, had := rewritten(t)
+	inside := logs[0].Until.Unix()
+	delete(had, inside)
+	names, _ := whole.ReadDir(logs[1].Folder)
+	for _, name := range names {
+		disk, file := whole.CrashClone(0), path.Join(logs[1].Folder, name)
+		var err error
+		switch {
+		case path.Ext(name) == ".manifest":
+			err = vfs.Replace(disk, file, []byte("damage\n"), 0o600, false)
+		case aof.IsBookkeeping(name):
+			continue
+		default:
+			err = disk.Remove(file)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		wantReach(t, disk, had)
+		archive := openArchive(t, disk, folder)
+		_, _, errAt := archive.At(inside + 1)
+		_, errFlush := archive.LastFlush()
+		for _, err := range []error{errAt, errFlush, archive.Spans()[1].Damage} {
+			if !strings.Contains(fmt.Sprint(err), name) {
+				t.Errorf("without %s: %v", name, err)
+			}
 		}
 	}
 }

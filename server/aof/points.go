@@ -93,15 +93,20 @@ var errNoTimestamps = errors.New("the append-only file has no timestamps: set ao
 // already includes.
 func (a *Archive) At(unix int64) (p Point, flushes []Flush, err error) {
 	oldest := int64(0)
+	// unreadable is why the oldest AOF that may hold that second does not tell its start.
+	var unreadable error
 	for i, g := range slices.Backward(a.generations) {
 		start := a.start(i)
 		if start == 0 || start > unix {
 			oldest = cmp.Or(start, oldest)
+			if g.until >= unix {
+				unreadable = g.walk(0).damage
+			}
 			continue
 		}
 		if g.until != 0 && g.until < unix {
-			return p, nil, fmt.Errorf("there are no timestamps or no files for that time: they break off at %s",
-				FormatTime(g.until))
+			return p, nil, errors.Join(fmt.Errorf("there are no timestamps or no files for that time: they break off at %s",
+				FormatTime(g.until)), unreadable)
 		}
 		w := g.walk(unix)
 		if w.damage != nil {
@@ -113,8 +118,9 @@ func (a *Archive) At(unix int64) (p Point, flushes []Flush, err error) {
 	if oldest == 0 {
 		return p, nil, errors.Join(errNoTimestamps, a.generations[len(a.generations)-1].walk(0).damage)
 	}
-	return p, nil, fmt.Errorf("%s is before the oldest time that the files reach, %s. Beyond the last rewrite, "+
+	err = fmt.Errorf("%s is before the oldest time that the files reach, %s. Beyond the last rewrite, "+
 		"they reach as far as aof-keep-replaced-seconds and kept-max-bytes allow", FormatTime(unix), FormatTime(oldest))
+	return p, nil, errors.Join(err, unreadable)
 }
 
 // Latest returns the state after the last whole command. It works without timestamps.
