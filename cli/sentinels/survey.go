@@ -109,11 +109,15 @@ func (k *knowledge) saySurveys(w io.Writer, primaries []Row) error {
 		if p.LongCommand != nil {
 			fmt.Fprintf(w, "%s: warning: %s\n", name, p.LongCommand)
 		}
-		if past := fleet.past(); past.OldestMs > 0 {
+		past := fleet.past()
+		if past.OldestMs > 0 {
 			fmt.Fprintf(w, "%s: %s\n", name, past)
 		}
 		for _, a := range fleet.servers[0].info.Archives() {
 			fmt.Fprintf(w, "%s: %s\n", name, a)
+		}
+		if len(past.Short) > 0 {
+			fmt.Fprintf(w, "%s: warning: %s\n", name, past.warning())
 		}
 		for _, r := range fleet.returning() {
 			fmt.Fprintf(w, "%s: %s %s\n", name, r.Address, r.Text)

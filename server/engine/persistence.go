@@ -63,6 +63,8 @@ type AOFState struct {
 	OldestTime int64
 	// ReplacedBytes is the size of the replaced AOFs that are kept.
 	ReplacedBytes int64
+	// HistoryShort is true while a part of the configured history is missing for lack of room.
+	HistoryShort bool
 
 	Enabled          bool
 	RewriteRunning   bool

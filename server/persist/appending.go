@@ -346,6 +346,7 @@ func (a *appender) aofState() engine.AOFState {
 		BufferBytes: int64(st.Buffered), PendingFsyncs: int64(st.Syncing), DelayedFsyncs: int64(st.Delayed),
 		BufferMemory: int64(st.Memory), WriteNs: st.WriteTime.Nanoseconds(),
 		OldestTime: a.past.oldestTime(a.datesWrites()), ReplacedBytes: a.keeper.Usage().ReplacedBytes,
+		HistoryShort: a.past.isShort(),
 	}
 	if l.Rewriting {
 		out.RewriteTime = max(a.engine.Now().SecondsSince(a.startedAt), 0)

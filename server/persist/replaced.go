@@ -87,3 +87,8 @@ func (p *past) oldestTime(datesWrites bool) int64 {
 	}
 	return max(cmp.Or(p.oldest, p.started), p.resumed)
 }
+
+// isShort reports whether a part of the last aof-keep-replaced-seconds was lost for lack of room.
+func (p *past) isShort() bool {
+	return time.Since(p.keeper.Usage().Cut) < time.Duration(p.config.AofKeepReplacedSeconds)*time.Second
+}

@@ -98,3 +98,17 @@ func TestPassingFileCostsNoHistory(t *testing.T) {
 	awaitReply(t, s.Client(t), "aof_replaced_bytes:52", "INFO", "persistence")
 	goBack(t, s, "--before-flush", "last")
 }
+
+func TestShortHistoryShowsThroughARestart(t *testing.T) {
+	t.Parallel()
+	s, c := withHistory(t, t.TempDir())
+	begins(t, testenv.Info(t, c, "aof_history_short"), "0")
+	c.Do("CONFIG", "SET", "kept-max-bytes", 1)
+	awaitReply(t, c, "aof_history_short:1", "INFO", "persistence")
+	s.Stop(t)
+	s.Launch(t)
+	c = s.Client(t)
+	awaitReply(t, c, "aof_history_short:1", "INFO", "persistence")
+	c.Do("CONFIG", "SET", "aof-keep-replaced-seconds", 1)
+	awaitReply(t, c, "aof_history_short:0", "INFO", "persistence")
+}

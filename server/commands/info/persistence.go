@@ -65,6 +65,7 @@ var persistenceFields = []field{
 	{"aof_delayed_fsync", ofAOF(func(a *engine.AOFState) any { return a.DelayedFsyncs })},
 	{"aof_oldest_time", ofAOF(func(a *engine.AOFState) any { return a.OldestTime })},
 	{"aof_replaced_bytes", ofAOF(func(a *engine.AOFState) any { return a.ReplacedBytes })},
+	{"aof_history_short", ofAOF(func(a *engine.AOFState) any { return a.HistoryShort })},
 
 	{"loading_start_time", ofLoad(func(p *engine.Persistence) any { return p.LoadStarted })},
 	{"loading_total_bytes", ofLoad(func(p *engine.Persistence) any { return p.LoadTotal })},
