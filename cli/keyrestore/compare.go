@@ -151,6 +151,9 @@ func (c *comparison) flush(target int) error {
 	return nil
 }
 
+// commandBytes is about what the AOF takes for a change, beside its key and value.
+const commandBytes = 80
+
 // record counts keys whose present values have been read, and writes those that differ as a batch.
 func (c *comparison) record(target int, changes []keyChange) (err error) {
 	for i := range changes {
@@ -164,6 +167,7 @@ func (c *comparison) record(target int, changes []keyChange) (err error) {
 		}
 		if change.differs() {
 			c.Planned.count(change)
+			c.targets[target].loggedBytes += int64(commandBytes + len(change.key) + len(change.wanted.payload))
 			if change.old.exists() {
 				c.targets[target].losesValues = true
 			}

@@ -9,6 +9,7 @@ import (
 
 	"valkey/cli/dumps"
 	"valkey/cli/report"
+	"valkey/internal/slot"
 	"valkey/store"
 	"valkey/store/kinds"
 )
@@ -193,4 +194,14 @@ func (j *Job) Finish() error {
 		j.ui.Say("Warning: while the task ran, %s", strings.Join(evictions, ", and "))
 	}
 	return nil
+}
+
+// LoggedBytes estimates what the planned changes add to the AOF of the primary of slots.
+func (j *Job) LoggedBytes(slots *slot.Set) int64 {
+	for _, t := range j.targets {
+		if t.slots == *slots {
+			return t.loggedBytes
+		}
+	}
+	return 0
 }

@@ -23,6 +23,8 @@ type keyTarget struct {
 	payloadMax int64
 	// losesValues is set if a planned change overwrites or deletes a key.
 	losesValues bool
+	// loggedBytes estimates what the planned changes add to the AOF.
+	loggedBytes int64
 }
 
 // AddPrimary adds a server and the slots that it owns. The job opens a connection of its own.

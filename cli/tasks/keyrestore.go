@@ -141,6 +141,11 @@ func (k *keyRestore) planChanges() *plan {
 	if k.job.Planned.Total() > 0 {
 		p.question = fmt.Sprintf("In %s, %s?", k.top, changes)
 	}
+	for _, s := range k.shards {
+		if bytes := k.job.LoggedBytes(&s.slots); bytes > 0 {
+			p.doubtHistory(s.servers(), byWrites, bytes)
+		}
+	}
 	k.dir.noteAbsent(p, "it catches up when it returns")
 	return p
 }

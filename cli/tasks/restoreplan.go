@@ -49,6 +49,9 @@ func planRestore(ctx context.Context, r *runner, args []string) (_ *plan, err er
 		subject = s.scope.String()
 	}
 	p := s.plan(subject)
+	for _, u := range s.uploads {
+		p.doubtHistory(u.fleet.servers(), byDump, u.input.Bytes)
+	}
 	if s.scope.alone {
 		libraries, err := b.Libraries(ctx, s.uploads[0].input)
 		if err != nil {

@@ -8,6 +8,7 @@ import (
 	"valkey/internal/vfs"
 	"valkey/server/aof"
 	"valkey/server/engine"
+	rule "valkey/server/setaside/core"
 )
 
 // past is what the server knows about the earlier states that its AOFs can recover. The engine lock guards all but
@@ -91,4 +92,21 @@ func (p *past) oldestTime(datesWrites bool) int64 {
 // isShort reports whether a part of the last aof-keep-replaced-seconds was lost for lack of room.
 func (p *past) isShort() bool {
 	return time.Since(p.keeper.Usage().Cut) < time.Duration(p.config.AofKeepReplacedSeconds)*time.Second
+}
+
+// ForecastRestore implements persistence.History.
+func (a *appender) ForecastRestore(whole bool, bytes int64) func() (time.Time, error) {
+	c := a.config
+	r := rule.Restore{
+		Whole: whole, Bytes: bytes, Saves: len(c.Save) > 0,
+		Keeps: c.AofKeepReplacedSeconds > 0 || whole && c.SetAside != configs.SetAsideNo,
+	}
+	if !a.schedule.Log.On || !r.Keeps && !c.AofTimestampEnabled { // No history is promised.
+		return func() (time.Time, error) { return time.Time{}, nil }
+	}
+	if growth := min(c.AutoAofRewritePercentage, growthMax); growth > 0 {
+		base := a.aof.Status().BaseSize
+		r.RewriteAt = max(base+base/100*growth, c.AutoAofRewriteMinSize)
+	}
+	return func() (time.Time, error) { return a.keeper.Forecast(time.Now(), r) }
 }

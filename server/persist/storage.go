@@ -56,6 +56,7 @@ func (s *Storage) Open(o Options) {
 	s.openLog()
 	s.watchConfig()
 	engine.Register[persistence.SetAsideFiles](s.engine, s.preserver)
+	engine.Register[persistence.History](s.engine, &s.appender)
 }
 
 // FS returns the file system on which kept files give way when the disk is full.

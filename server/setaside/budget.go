@@ -136,21 +136,13 @@ func (k *Keeper) makeRoom(folder string, bytes int64, withItems bool) bool {
 	case freed < shortfall+max(bytes, 1):
 		return false
 	case len(logs) > 0:
-		return k.shrink(logs, sparingRestored(f.describe(logs, shortfall)), bytesOf(logs)-shortfall-max(bytes, 1)) == nil
+		sizes := core.SparingRestored(f.describe(logs, shortfall))
+		return k.shrink(logs, sizes, bytesOf(logs)-shortfall-max(bytes, 1)) == nil
 	case f.Delete(items[0].Name) != nil:
 		return false
 	}
 	k.yielded(items[0])
 	return true
-}
-
-// sparingRestored keeps the logs that restores have replaced out of joins. Nothing tells how much more a full disk will
-// need, and such a log must not have to go for the size of its predecessors.
-func sparingRestored(logs []core.Log) []core.Log {
-	for i, l := range logs {
-		logs[i].Joinable = l.Joinable && !l.Restored
-	}
-	return logs
 }
 
 // worthDeleting returns the replaced AOFs and items whose deletion would make room on the disk that holds folder, and
@@ -193,4 +185,20 @@ func (it Item) dataPaths() (paths []string) {
 		}
 	}
 	return paths
+}
+
+// Forecast returns the time up to which a restore is expected to cost history, or zero if all of it stays.
+func (k *Keeper) Forecast(now time.Time, r core.Restore) (time.Time, error) {
+	k.shrinking.Lock()
+	defer k.shrinking.Unlock()
+	f := k.Folder()
+	logs, err := f.Replaced()
+	room := k.room(f.LogFolder, logs)
+	current := f.current()
+	current.Time = now
+	logs = append(logs, current)
+	if i := r.Cost(f.describe(logs, 0), room, k.held, k.passing(now, room)); i >= 0 {
+		return logs[i].Time, err
+	}
+	return time.Time{}, err
 }

@@ -141,6 +141,7 @@ var ownCommands = map[string]string{
 	"setaside|help":     "describes SETASIDE",
 	"setaside|list":     "lists the data that was set aside before a full sync or a start",
 	"setaside|read":     "reads a file of the data that was set aside",
+	"setaside|forecast": "the history that a restore would cost",
 	"setaside|replaced": "the AOFs that rewrites and restores have replaced",
 	"slotmap":           "the slots of a strict cluster's shard, for `valkey-cli shard` and `rebalance`",
 	"slotmap|adopt":     "makes a strict fleet the only shard of a cluster",

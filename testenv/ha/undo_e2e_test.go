@@ -116,3 +116,27 @@ func TestRestoreKeysWhileAReplicaIsDown(t *testing.T) {
 		testenv.Lost(t, "the keys are %s", got)
 	}
 }
+
+func TestRestoreSaysWhichHistoryWouldGo(t *testing.T) {
+	t.Parallel()
+	const lines = "appendonly yes\naof-timestamp-enabled yes\naof-keep-replaced-seconds 3600\nrdbcompression no\n" +
+		"auto-aof-rewrite-min-size 1mb\n"
+	op := newOperator(t, ha.Options{Strict: true, Lines: lines}, nil)
+	primary := op.Settle(t)
+	op.ask(primary, "SETRANGE", "k", "2000000", "good")
+	op.succeeds("backup", "good.rdb")
+	op.ask(primary, "SET", "k", "bad")
+	for warnings, budget := range []string{"0", "100"} {
+		op.ask(primary, "CONFIG", "SET", "kept-max-bytes", budget)
+		for _, some := range [][]string{nil, {"--keys", "k"}} {
+			plan := op.succeeds(append([]string{"restore", "good.rdb", "--dry-run"}, some...)...)
+			if strings.Count(plan, "may lose its history up to") != warnings {
+				t.Errorf("with a budget of %s:\n%s", budget, plan)
+			}
+		}
+	}
+	op.succeeds("restore", "good.rdb", "--keys", "k", "--yes")
+	testenv.Eventually(t, time.Minute, "status warns", func() bool {
+		return strings.Contains(op.succeeds("status"), "warning: the history is shorter")
+	})
+}

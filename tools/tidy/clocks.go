@@ -33,9 +33,9 @@ var wallUsers = []string{
 	"server/cluster/core/bus.go", "server/cluster/core/membership.go", "server/cluster/core/persist.go",
 	"server/commands/search/change.go", "server/commands/search/merge.go", "quorum/core/consensus.go",
 	"server/cluster/nodesfile/", "sentinel/ledger/", "cli/dumps/dump.go", "server/aof/reach.go",
-	"server/persist/newerdump.go", "server/persist/replaced.go", "server/persist/storage.go", "cli/tasks/keyrestore.go",
+	"server/persist/replaced.go", "server/persist/storage.go", "cli/tasks/keyrestore.go",
 	"server/strict/presence.go", "server/primary/archivers.go", "server/commands/info/archives.go",
-	"cmd/internal/archiving/settings.go",
+	"cmd/internal/archiving/settings.go", "server/commands/persistence/forecast.go",
 	// Certificates.
 	"frontend/certs/", "server/certificates.go", "server/commands/info/tls.go",
 	// A random seed.

@@ -33,7 +33,7 @@ var SetAside = engine.Command{
 		Summary:    "Groups the commands on data that was set aside.",
 		Arity:      -2,
 	},
-	Sub: []engine.Command{setAsideDelete, setAsideHelp, setAsideList, setAsideRead, setAsideReplaced},
+	Sub: []engine.Command{setAsideDelete, setAsideForecast, setAsideHelp, setAsideList, setAsideRead, setAsideReplaced},
 }
 
 var setAsideList = engine.Command{
@@ -152,6 +152,8 @@ var setAsideHelp = engine.Command{
 			"    Delete an item.",
 			"REPLACED",
 			"    List the append-only files that rewrites and restores have replaced, as items.",
+			"FORECAST DUMP|WRITES <bytes>",
+			"    Return the Unix time up to which a restore of that size would cost history, or 0.",
 		)
 		return nil
 	},

@@ -87,3 +87,13 @@ func isWorthJoining(earlier, later Log, budget int64) bool {
 	increment := writes / float64(earlier.Increments+later.Increments)
 	return writes-increment <= float64(budget)*base/(base+increment)
 }
+
+// SparingRestored keeps the logs that restores have replaced out of joins. Nothing tells how much more a full disk will
+// need, and such a log must not have to go for the size of its predecessors.
+func SparingRestored(logs []Log) []Log {
+	logs = slices.Clone(logs)
+	for i, l := range logs {
+		logs[i].Joinable = l.Joinable && !l.Restored
+	}
+	return logs
+}
