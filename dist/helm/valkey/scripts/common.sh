@@ -1,5 +1,6 @@
 # shellcheck shell=sh disable=SC2034,SC2154
-# What all scripts begin with. fleet.sh sets name, quorum, down_after_ms, recovery_ms, servers and sentinels.
+# What all scripts begin with. fleet.sh sets name, quorum, down_after_ms, recovery_ms, claim_bytes, servers and
+# sentinels.
 #
 # A running pod sees new scripts at once. So during an upgrade the stop hook, and the start of a container that has its
 # volume, also run on the former image and without the new mounts.

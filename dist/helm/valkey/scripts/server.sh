@@ -98,6 +98,18 @@ upstream() {
 	echo "$host ${saved#* }"
 }
 
+# budget_line holds the kept files to half of the claim on a volume that ignores its size and shares the node's disk.
+# It leaves the default where that is lower, or follows a limit in the values.
+budget_line() {
+	if grep -qi '^ *set-aside-max-bytes' /config/server.conf; then return; fi
+	df -Pk /data | tail -n 1 | while read -r _ total_kib _ free_kib _; do
+		budget=$((claim_bytes / 2))
+		if [ $((total_kib * 1024)) -gt $((claim_bytes * 2)) ] && [ $((free_kib * 1024 * 3 / 4)) -gt $budget ]; then
+			echo "kept-max-bytes $budget"
+		fi
+	done
+}
+
 # prepare writes the files with which the server starts. It may wait long for the other pods.
 prepare() {
 	touch "$applied"
@@ -109,6 +121,7 @@ prepare() {
 		# Releases up to 0.6.0 have no budget for replaced files, and could fill the volume with them.
 		if grep -qa kept-max-bytes "$(command -v valkey-server)"; then
 			printf '%s\n' "aof-timestamp-enabled yes" "aof-keep-replaced-seconds 3600"
+			budget_line
 		fi
 		cat /config/server.conf
 		[ ! -d /users ] || cat /users/users.conf
