@@ -41,18 +41,8 @@ func TestSteadyWritesKeepAHistory(t *testing.T) {
 			var logs []Log
 			least, sum := rounds, 0
 			for round := range unjoined + rounds {
-				logs = append(logs, Log{Base: base, Writes: writes, Increments: 1, Joinable: true})
-				p := Shrink(logs, int64(unjoined)*(base+writes)+writes)
-				for _, i := range slices.Backward(p.Join) {
-					logs[i-1].Writes += logs[i].Writes
-					logs[i-1].Increments += logs[i].Increments
-					logs = slices.Delete(logs, i, i+1)
-				}
-				logs = logs[len(p.Drop):]
-				kept := 0
-				for _, l := range logs {
-					kept += l.Increments
-				}
+				logs = afterRewrite(logs, base, writes, int64(unjoined)*(base+writes)+writes)
+				kept := increments(logs)
 				if round >= unjoined {
 					least = min(least, kept)
 					sum += kept
@@ -63,4 +53,39 @@ func TestSteadyWritesKeepAHistory(t *testing.T) {
 			}
 		}
 	}
+}
+
+// TestAdvisedDiskHoldsEveryHour runs ten hours of steady writes on the disk that the guide asks for. Sizes are in
+// multiples of the data, and each rewrite follows that much of writes.
+func TestAdvisedDiskHoldsEveryHour(t *testing.T) {
+	for hourly := 1; hourly <= 60; hourly++ {
+		var logs []Log
+		for round := range 10 * hourly {
+			for len(logs) > 0 && increments(logs[1:]) >= hourly {
+				logs = logs[1:]
+			}
+			logs = afterRewrite(logs, 1, 1, int64(9+3*hourly)/2)
+			if kept := increments(logs); kept < min(round+1, hourly) {
+				t.Fatalf("of %d increments in an hour, %d are left", hourly, kept)
+			}
+		}
+	}
+}
+
+func afterRewrite(logs []Log, base, writes, budget int64) []Log {
+	logs = append(logs, Log{Base: base, Writes: writes, Increments: 1, Joinable: true})
+	p := Shrink(logs, budget)
+	for _, i := range slices.Backward(p.Join) {
+		logs[i-1].Writes += logs[i].Writes
+		logs[i-1].Increments += logs[i].Increments
+		logs = slices.Delete(logs, i, i+1)
+	}
+	return logs[len(p.Drop):]
+}
+
+func increments(logs []Log) (n int) {
+	for _, l := range logs {
+		n += l.Increments
+	}
+	return n
 }
