@@ -76,16 +76,18 @@ func joinsFor(logs []numberedLog, budget int64) (joins []int, fits bool) {
 	return joins, true
 }
 
-// isWorthJoining weighs the writes that will have to go together with the first increment against all the room that
-// dropping bases can make. Without this limit, steady writes would end in one log, and its deletion leave no history.
-// The bases that stay for it take about as much as one base and one increment.
+// isWorthJoining reports whether a join never leaves less history than keeping every base would, if writes go on at
+// this rate. A joined log can only go whole, so it must fit until that many increments have followed it. Without this
+// limit, steady writes would end in one log, and its deletion leave no history.
 func isWorthJoining(earlier, later Log, budget int64) bool {
 	if !later.Joinable || later.Base == 0 {
 		return false
 	}
-	writes, base := float64(earlier.Writes+later.Writes), float64(later.Base)
-	increment := writes / float64(earlier.Increments+later.Increments)
-	return writes-increment <= float64(budget)*base/(base+increment)
+	writes, joined := earlier.Writes+later.Writes, int64(max(earlier.Increments+later.Increments, 1))
+	increment := writes / joined
+	following := max(budget/(later.Base+increment)-1, 0)
+	bases := 1 + (following+joined-1)/joined
+	return writes+following*increment+bases*later.Base <= budget
 }
 
 // SparingRestored keeps the logs that restores have replaced out of joins. Nothing tells how much more a full disk will

@@ -19,7 +19,8 @@ func TestShrink(t *testing.T) {
 		"all fit":                   {[]Log{first, next}, 24, Plan{}},
 		"the shortest are joined":   {[]Log{long, next, next}, 43, Plan{Join: []int{2}}},
 		"one base is enough":        {[]Log{first, next, next, next}, 18, Plan{Join: []int{1, 2, 3}}},
-		"as many writes as data":    {[]Log{long, long, long}, 40, Plan{Join: []int{1, 2}}},
+		"as many writes as data":    {[]Log{long, long, long}, 50, Plan{Join: []int{1}}},
+		"a join would cost history": {[]Log{long, long, long}, 40, Plan{Drop: []int{0}}},
 		"bases are not enough":      {[]Log{first, next, next}, 15, Plan{[]int{0}, []int{2}}},
 		"a break needs its base":    {[]Log{first, first}, 23, Plan{Drop: []int{0}}},
 		"small bases stay":          {[]Log{busy, busy, busy}, 151, Plan{Drop: []int{0}}},
@@ -36,7 +37,7 @@ func TestShrink(t *testing.T) {
 // TestSteadyWritesKeepAHistory compares the history under a full budget with one in which every log keeps its base.
 func TestSteadyWritesKeepAHistory(t *testing.T) {
 	const writes, rounds = 100, 300
-	for _, base := range []int64{1, 10, 50, 100} {
+	for _, base := range []int64{1, 10, 50, 100, 300, 1000} {
 		for _, unjoined := range []int{1, 2, 3, 5, 10, 30} {
 			var logs []Log
 			least, sum := rounds, 0
@@ -48,7 +49,7 @@ func TestSteadyWritesKeepAHistory(t *testing.T) {
 					sum += kept
 				}
 			}
-			if least < unjoined-1 || sum < unjoined*rounds {
+			if least < unjoined || sum < unjoined*rounds {
 				t.Errorf("base %d: at least %d increments, and %d on average, against %d", base, least, sum/rounds, unjoined)
 			}
 		}
