@@ -99,9 +99,12 @@ upstream() {
 }
 
 # budget_line holds the kept files to half of the claim on a volume that ignores its size and shares the node's disk.
-# It leaves the default where that is lower, or follows a limit in the values.
+# It leaves the default where that is lower, or follows a limit in the values, or where the data could no longer be set
+# aside.
 budget_line() {
 	if grep -qi '^ *set-aside-max-bytes' /config/server.conf; then return; fi
+	used_kib=$(du -skc /data/appendonlydir/*.* /data/dump.rdb /data/set-aside 2>/dev/null | tail -n 1 | cut -f 1)
+	if [ $((used_kib * 1024 * 4)) -gt "$claim_bytes" ]; then return; fi
 	df -Pk /data | tail -n 1 | while read -r _ total_kib _ free_kib _; do
 		budget=$((claim_bytes / 2))
 		if [ $((total_kib * 1024)) -gt $((claim_bytes * 2)) ] && [ $((free_kib * 1024 * 3 / 4)) -gt $budget ]; then
