@@ -78,6 +78,11 @@ func (b *bucket) putInParts(ctx context.Context, key string, content *io.Section
 		}
 		stored = append(stored, minio.CompletePart{PartNumber: i + 1, ETag: tag})
 	}
+	// The service may only now have joined the parts of an earlier attempt.
+	if exists, _ := b.has(ctx, key, content.Size()); exists {
+		b.abort(ctx, key, upload)
+		return nil
+	}
 	_, err = b.core.CompleteMultipartUpload(ctx, b.name, key, upload, stored, minio.PutObjectOptions{})
 	return err
 }
