@@ -56,12 +56,13 @@ func Run(ctx context.Context, o Options) error {
 	if err := a.spool.check(); err != nil {
 		return err
 	}
-	o.Log.Info().Stringer("place", o.Place).Bool("encrypted", len(o.Recipients) > 0).Msg("The archiver starts")
 	preparing := trouble{log: o.Log, what: "Opening the archive"}
 	if preparing.retry(ctx, func() (err error) {
 		a.placeID, err = o.Place.Prepare(ctx)
 		return err
 	}) == nil {
+		o.Log.Info().Stringer("place", o.Place).Str("id", a.placeID).Bool("encrypted", len(o.Recipients) > 0).
+			Msg("The archive is open")
 		a.followAll(ctx)
 	}
 	return nil

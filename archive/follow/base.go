@@ -76,6 +76,7 @@ func (k *keeper) fetch(ctx context.Context, file io.Writer) (*catalog.Base, erro
 	if err != nil {
 		return nil, err
 	}
+	k.log.Info().Str("server", source.Target.Address()).Msg("Taking a base")
 	sum := object.NewChecksum()
 	packer, err := object.NewPacker(io.MultiWriter(file, sum), k.Recipients)
 	if err != nil {

@@ -213,6 +213,9 @@ func (f *follower) watch(ctx context.Context, primary *remote.Node, c *chain) {
 			continue // The link reports a primary that fails.
 		}
 		c.progress.cluster.Store(new(primary.Info["shard_cluster"]))
+		if c.progress.wantsUsers.Swap(false) {
+			c.users.digest = ""
+		}
 		reading.note(c.users.check(primary, c.storeUsers))
 	}
 }

@@ -2,6 +2,9 @@ package follow
 
 import (
 	"context"
+	"errors"
+	"io"
+	"io/fs"
 	"slices"
 	"time"
 
@@ -16,6 +19,8 @@ const (
 	keeperTick = 100 * time.Millisecond
 	// auditPeriod is how often the chain is listed, to find holes and what has expired.
 	auditPeriod = 15 * time.Minute
+	// glancePeriod is how often one request shows whether the last base is still there.
+	glancePeriod = 10 * time.Second
 	// A base comes early if the stream since the last is logFactor times its size and at least logBytesMin, but not
 	// within baseSecondsMin.
 	logFactor      = 4
@@ -51,7 +56,7 @@ func newKeeper(f *follower, c *chain) *keeper {
 
 func (k *keeper) run(ctx context.Context) {
 	basing, auditing := trouble{log: k.log, what: "Taking a base"}, trouble{log: k.log, what: "Checking the archive"}
-	var baseAt, auditAt time.Time
+	var baseAt, auditAt, glanceAt time.Time
 	for ; ctx.Err() == nil; pause(ctx, keeperTick) {
 		switch {
 		case k.needsBase() && time.Now().After(baseAt):
@@ -69,8 +74,22 @@ func (k *keeper) run(ctx context.Context) {
 			if !k.isKnown {
 				auditAt = time.Now().Add(retryPause)
 			}
+		case k.base != nil && time.Now().After(glanceAt):
+			glanceAt = time.Now().Add(glancePeriod)
+			if k.hasLostBase(ctx) {
+				auditAt = time.Time{}
+			}
 		}
 	}
+}
+
+func (k *keeper) hasLostBase(ctx context.Context) bool {
+	description, err := k.Place.Get(ctx, k.base.DescriptionName(k.chain))
+	if err == nil {
+		_, _ = io.Copy(io.Discard, description) // This keeps the connection open.
+		_ = description.Close()
+	}
+	return errors.Is(err, fs.ErrNotExist)
 }
 
 func (k *keeper) needsBase() bool {
@@ -113,6 +132,7 @@ func (k *keeper) audit(ctx context.Context) error {
 	}
 	k.log.Warn().Msg("The archive lacks a base or a segment of this chain, so a new base is taken")
 	k.setBase(nil)
+	k.progress.wantsUsers.Store(true)
 	return nil
 }
 

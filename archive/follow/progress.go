@@ -17,6 +17,8 @@ type progress struct {
 	awaitsBase atomic.Bool
 	// isRestorable is set while a base leads to the last segment, as far as is known.
 	isRestorable atomic.Bool
+	// wantsUsers asks for the users to be stored again, since the place may have lost them with the base.
+	wantsUsers atomic.Bool
 	// cluster is the id of the primary's strict cluster or "", and nil until the primary has been asked.
 	cluster atomic.Pointer[string]
 	// advanced wakes the report to the primary.

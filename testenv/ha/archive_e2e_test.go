@@ -228,6 +228,20 @@ func TestArchiveHasEachSecondThroughFaults(t *testing.T) {
 	}
 }
 
+func TestEmptiedArchiveGetsANewBase(t *testing.T) {
+	t.Parallel()
+	f, _, _ := retainingFleet(t, 1, "")
+	a := inFolder(t)
+	a.start(f.Fleet, "--keep=1s")
+	a.await(f.Fleet)
+	chains, _ := filepath.Glob(filepath.Join(a.place, ha.Name+"-*"))
+	f.must(os.Rename(chains[0], filepath.Join(a.place, "gone")))
+	testenv.Eventually(t, testenv.Patience, "data and users being stored again", func() bool {
+		out, err := a.try("dump", "--users=users.acl", "out.rdb")
+		return err == nil && strings.Contains(out, "give 1 key")
+	})
+}
+
 func noise(bytes int) string {
 	b := make([]byte, bytes)
 	rand.Read(b) // never fails
