@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
+	"fmt"
 	"io"
 	"sync"
 
@@ -19,7 +20,7 @@ const (
 )
 
 // ErrKey means that an object is encrypted, and no given key opens it.
-var ErrKey = errors.New("it is encrypted, and no key given with --identity opens it")
+var ErrKey = errors.New("it is encrypted, so give its secret key with --identity FILE")
 
 // The constructors fail only for invalid options. Without concurrency they start no goroutine, and need no Close.
 var (
@@ -107,7 +108,7 @@ func decrypt(from *bufio.Reader, keys Identities) (io.Reader, error) {
 	}
 	plain, err := age.Decrypt(from, keys...)
 	if _, isOtherKey := errors.AsType[*age.NoIdentityMatchError](err); isOtherKey {
-		return nil, ErrKey
+		return nil, fmt.Errorf("%w; the given key is the wrong one", ErrKey)
 	}
 	return plain, err
 }

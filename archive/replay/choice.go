@@ -50,7 +50,7 @@ func (r *Reader) Choose(ctx context.Context, want Request) (*Choice, error) {
 	if c.isLatest {
 		c.targets = latest(lines)
 	} else if c.targets = at(lines, want.At); len(c.targets) == 0 {
-		return nil, r.unreachable(ctx, slices.Concat(lines...), want.At, "it is in a gap of the archive, or outside it")
+		return nil, r.unreachable(ctx, slices.Concat(lines...), want.At, whyNot(lines, want.At))
 	}
 	if err := checkOneFleet(c.targets); err != nil {
 		return nil, err
@@ -74,11 +74,32 @@ func (r *Reader) Choose(ctx context.Context, want Request) (*Choice, error) {
 	return c, err
 }
 
+// whyNot says why no line has a second.
+func whyNot(lines []catalog.Line, second int64) string {
+	var hasEarlier, hasLater bool
+	for _, l := range lines {
+		first, last := period(l)
+		hasEarlier = hasEarlier || first < second
+		hasLater = hasLater || last > second
+	}
+	switch {
+	case !hasEarlier:
+		return "the archive begins later"
+	case !hasLater:
+		return fmt.Sprintf("the archive ends before that. Without writes it trails by up to %d s; leave out --at to get "+
+			"all that it has", object.IdleSeconds)
+	}
+	return "it is in a gap of the archive"
+}
+
 // lines returns those that the request allows. A chosen chain stands for its ancestors and its cluster too.
 func (r *Reader) lines(want Request) ([]catalog.Line, error) {
 	all := r.Catalog.Lines()
-	if len(all) == 0 {
-		return nil, fmt.Errorf("%s has no archive with a base", r.Catalog)
+	switch {
+	case len(r.Catalog.Chains) == 0:
+		return nil, fmt.Errorf("%s holds no archive: give --from exactly what run has as --to", r.Catalog)
+	case len(all) == 0:
+		return nil, fmt.Errorf("the archive in %s has no base: the archiver's log says whether one is under way", r.Catalog)
 	}
 	var chosen []catalog.Line
 	for _, name := range want.Chains {

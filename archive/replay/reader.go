@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"valkey/archive/catalog"
@@ -89,6 +90,9 @@ func (r *Reader) exclude(ctx context.Context, t target, p *catalog.Plan, failure
 				return err
 			}
 		}
+	}
+	if !slices.ContainsFunc(t.line, func(c *catalog.Chain) bool { return len(c.Bases) > 0 }) {
+		return fmt.Errorf("%w\nAll other times need that key too", failure)
 	}
 	return nil
 }

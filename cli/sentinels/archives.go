@@ -38,12 +38,15 @@ func (r Row) Archives() []Archive {
 	}
 }
 
-// String is the line of `status`.
-func (a Archive) String() string {
+// line is the line of `status`, for one of so many archives.
+func (a Archive) line(archives int) string {
 	age := time.Duration(a.AgeSeconds) * time.Second
 	text := fmt.Sprintf("the archive reaches %s (%s ago)", time.UnixMilli(a.NewestMs).Format(timeLayout), age)
 	if a.NewestMs == 0 {
 		text = fmt.Sprintf("the archive has no base yet, after %s", age)
+	}
+	if archives > 1 {
+		text += ", in the place with the id " + a.Place
 	}
 	switch {
 	case a.Archiver == "":

@@ -113,8 +113,9 @@ func (k *knowledge) saySurveys(w io.Writer, primaries []Row) error {
 		if past.OldestMs > 0 {
 			fmt.Fprintf(w, "%s: %s\n", name, past)
 		}
-		for _, a := range fleet.servers[0].info.Archives() {
-			fmt.Fprintf(w, "%s: %s\n", name, a)
+		archives := fleet.servers[0].info.Archives()
+		for _, a := range archives {
+			fmt.Fprintf(w, "%s: %s\n", name, a.line(len(archives)))
 		}
 		if len(past.Short) > 0 {
 			fmt.Fprintf(w, "%s: warning: %s\n", name, past.warning())
