@@ -48,6 +48,7 @@ func (s *Server) after() (nextMs clock.Instant, more bool) {
 	}
 	if d := &s.shutdown; d.Done || d.UntilMs != 0 || d.signal.Load() != 0 {
 		s.strict.Conclude()
+		s.primary.Archivers.Hurry()
 	}
 	sessionsMs := s.sessions.Step(now)
 	s.replica.Synced(s.storage.Durable())

@@ -147,6 +147,13 @@ func (as *Archivers) feed(nowMs clock.Instant) (nextMs clock.Instant) {
 	return nowMs.AddMs(1000 - p.Engine.Wall().Ms()%1000)
 }
 
+// Hurry makes this batch send all that is committed, since the server is about to stop.
+func (as *Archivers) Hurry() {
+	for _, a := range as.links {
+		a.untilMs = 0
+	}
+}
+
 // obstacle returns why a link must end, or "".
 func (as *Archivers) obstacle(a *archiver, nowMs clock.Instant) string {
 	p, offset := as.p, a.reader.Offset()
