@@ -165,17 +165,34 @@ func TestExpiry(t *testing.T) {
 			f.add(0, c.old)
 			f.add(1, c.own)
 			for range 2 {
-				chains := f.open().Chains
-				e, err := chains[len(chains)-1].Expiry(t.Context(), c.keep)
-				f.must(err)
-				if e != nil {
-					f.must(errors.Join(e.Verify(t.Context()), e.Delete(t.Context())))
-				}
+				f.expireLast(c.keep)
 				if got := f.spans(); got != c.want {
 					t.Fatalf("%s is left, not %s", got, c.want)
 				}
 			}
 		})
+	}
+}
+
+func TestCopyExpiresNoPastOfItsOriginal(t *testing.T) {
+	for keep, own := range map[int64]string{1: "305-309", 12: "300-309"} {
+		f := folder{t, t.TempDir()}
+		f.add(0, sketch{history: "a", second: 100, offset: 1000})
+		f.add(1, sketch{history: "b", second: 200, offset: 2000, includes: map[string]int64{"a": 2000}})
+		f.add(2, sketch{history: "c", second: 300, offset: 2500, includes: map[string]int64{"a": 2000, "b": 2500}})
+		f.expireLast(keep)
+		if got := f.spans(); got != "100-109 200-209 "+own {
+			t.Errorf("keeping %d s leaves %s", keep, got)
+		}
+	}
+}
+
+func (f folder) expireLast(keep int64) {
+	chains := f.open().Chains
+	e, err := chains[len(chains)-1].Expiry(f.t.Context(), keep)
+	f.must(err)
+	if e != nil {
+		f.must(errors.Join(e.Verify(f.t.Context()), e.Delete(f.t.Context())))
 	}
 }
 

@@ -209,3 +209,16 @@ func (c *Chain) Period() (first, last int64, ok bool) {
 	}
 	return c.stored[0].Second, max(c.stored[len(c.stored)-1].Second, c.Tail.Next-1), true
 }
+
+// HasShrunk reports whether one of the chain's bases has gone since it was listed, as by retention.
+func (c *Chain) HasShrunk(ctx context.Context) bool {
+	now := &Chain{Name: c.Name, catalog: c.catalog}
+	return now.listBases(ctx) == nil &&
+		slices.ContainsFunc(c.stored, func(b object.Base) bool { return !slices.Contains(now.stored, b) })
+}
+
+// Relist forgets all that is known of the chain, and lists it again.
+func (c *Chain) Relist(ctx context.Context) error {
+	*c = Chain{Name: c.Name, Label: c.Label, catalog: c.catalog}
+	return c.list(ctx)
+}

@@ -14,17 +14,23 @@ type Expiry struct {
 	// Anchor is that base, and chain has it.
 	Anchor *Base
 	chain  *Chain
-	// ancestors of chain go altogether.
+	// ancestors of chain go altogether. None is the past of another fleet too.
 	ancestors []*Chain
 	// spared is the last base from before the data shrank by half, or zero.
 	spared object.Base
+	// Deleted counts the objects that Delete has come to.
+	Deleted int
 }
 
 // Expiry finds what has expired of c and its ancestors, or returns nil. It reads no clock: it keeps the given number of
 // archived seconds. So neither a wrong date nor a long outage makes anything old.
 func (c *Chain) Expiry(ctx context.Context, keepSeconds int64) (*Expiry, error) {
 	var later *Base
-	for _, chain := range append([]*Chain{c}, c.Ancestors()...) {
+	line := append(Line{c}, c.Ancestors()...)
+	for _, chain := range line {
+		if chain != c && chain.isSharedBeyond(line) {
+			break
+		}
 		if len(chain.Bases) == 0 || len(chain.hours) == 0 {
 			continue
 		}
@@ -34,7 +40,7 @@ func (c *Chain) Expiry(ctx context.Context, keepSeconds int64) (*Expiry, error) 
 		}
 		for _, b := range slices.Backward(chain.Bases) {
 			if last-b.Second >= keepSeconds {
-				return chain.expiryBefore(ctx, b)
+				return chain.expiryBefore(ctx, b, line)
 			}
 		}
 		later = chain.Bases[0]
@@ -43,8 +49,9 @@ func (c *Chain) Expiry(ctx context.Context, keepSeconds int64) (*Expiry, error) 
 	return nil, nil //nolint:nilnil // Nothing has expired.
 }
 
-func (c *Chain) expiryBefore(ctx context.Context, anchor *Base) (*Expiry, error) {
-	e := &Expiry{Anchor: anchor, chain: c, ancestors: c.Ancestors()}
+func (c *Chain) expiryBefore(ctx context.Context, anchor *Base, line Line) (*Expiry, error) {
+	isShared := func(ancestor *Chain) bool { return ancestor.isSharedBeyond(line) }
+	e := &Expiry{Anchor: anchor, chain: c, ancestors: slices.DeleteFunc(c.Ancestors(), isShared)}
 	if err := c.Describe(ctx, anchor); err != nil {
 		return nil, err
 	}
@@ -111,14 +118,19 @@ func (e *Expiry) deleteBefore(ctx context.Context, c *Chain, offset int64) error
 			break
 		}
 		if len(names) >= batch {
-			if err := c.catalog.Delete(ctx, names); err != nil {
+			if err := e.remove(ctx, names); err != nil {
 				return err
 			}
 			names = names[:0]
 		}
 		names = append(names, s.Name(c.Name))
 	}
-	return c.catalog.Delete(ctx, names)
+	return e.remove(ctx, names)
+}
+
+func (e *Expiry) remove(ctx context.Context, names []string) error {
+	e.Deleted += len(names)
+	return e.chain.catalog.Delete(ctx, names)
 }
 
 // UsersAt returns the index of the users at the end of a second, or 0 if all are later.

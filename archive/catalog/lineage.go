@@ -45,6 +45,20 @@ func (c *Chain) Ancestors() []*Chain {
 	return line[1:]
 }
 
+// isSharedBeyond reports whether some chain outside line descends from c, as if one fleet is a copy of the other.
+func (c *Chain) isSharedBeyond(line Line) bool {
+	return slices.ContainsFunc(c.catalog.Chains, func(other *Chain) bool {
+		return !slices.Contains(line, other) && slices.Contains(other.Ancestors(), c)
+	})
+}
+
+// IsRemnant reports whether c may be what retention has spared of a chain: one base, from before a later chain.
+func (c *Chain) IsRemnant() bool {
+	return c.Tail.End == 0 && len(c.Bases) == 1 && slices.ContainsFunc(c.catalog.Chains, func(later *Chain) bool {
+		return later.Label == c.Label && later.Tail.End > c.Bases[0].Offset
+	})
+}
+
 // Line is the history of one fleet or shard: a chain that no other continues, and then its ancestors.
 type Line []*Chain
 

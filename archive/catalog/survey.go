@@ -48,7 +48,7 @@ func (c *Chain) Survey(ctx context.Context, second int64) (*Survey, error) {
 // beginsSpared reports whether retention may have kept the first base without its segments.
 func (c *Chain) beginsSpared(ctx context.Context) bool {
 	if len(c.Bases) == 1 {
-		return c.Tail.End == 0 && len(c.catalog.Chains) > 1
+		return c.IsRemnant()
 	}
 	return c.Describe(ctx, c.Bases[1]) == nil && c.Bases[1].hasShrunkFrom(c.Bases[0])
 }
@@ -58,7 +58,7 @@ type surveyor struct {
 	chain *Chain
 	// bases are those that the segments have yet to reach.
 	bases []*Base
-	// start is where the first segment begins.
+	// start is where the first segment that matters begins.
 	start int64
 	last  object.Segment
 	// isOpen is set while the last span reaches the last segment.
@@ -66,7 +66,8 @@ type surveyor struct {
 }
 
 func (w *surveyor) add(s object.Segment) {
-	if w.last.End == 0 {
+	// Before the first base a hole costs nothing, and may be retention at work.
+	if w.last.End == 0 || len(w.chain.Bases) > 0 && s.Start <= w.chain.Bases[0].Offset {
 		w.start = s.Start
 	} else if s.Start > w.last.End {
 		w.Holes = append(w.Holes, w.chain.hole(w.last.End, s.Start, w.last.Next))

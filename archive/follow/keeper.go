@@ -147,5 +147,7 @@ func (k *keeper) expire(ctx context.Context, c *catalog.Chain) {
 	}
 	if err != nil && ctx.Err() == nil {
 		k.log.Warn().Err(err).Msg("Expired objects stay for now")
+	} else if err == nil && e != nil && e.Deleted > 0 {
+		k.log.Info().Int("objects", e.Deleted).Time("before", time.Unix(e.Anchor.Second, 0)).Msg("Deleted what has expired")
 	}
 }
