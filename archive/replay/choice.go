@@ -1,6 +1,7 @@
 package replay
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -55,16 +56,15 @@ func (r *Reader) Choose(ctx context.Context, want Request) (*Choice, error) {
 	if err := checkOneFleet(c.targets); err != nil {
 		return nil, err
 	}
-	first := &c.targets[0]
-	if cluster := first.line.Cluster(); cluster != "" && want.Shard == "" {
+	if cluster := c.targets[0].line.Cluster(); cluster != "" && want.Shard == "" {
 		c.shards = slices.DeleteFunc(lines, func(l catalog.Line) bool { return l.Cluster() != cluster })
 	}
 	if want.Flush != "" {
-		if len(c.targets) > 1 {
+		if c.targets = recent(c.targets); len(c.targets) > 1 {
 			return nil, errors.New("each shard has its own flushes: add --shard, or use --at with the second before them")
 		}
 		c.shards = nil
-		err = first.goBeforeFlush(ctx, want.Flush)
+		err = c.targets[0].goBeforeFlush(ctx, want.Flush)
 	} else if c.isLatest {
 		r.warnOfBaseless(c.targets)
 	}
@@ -127,13 +127,19 @@ func (r *Reader) lines(want Request) ([]catalog.Line, error) {
 
 // latest returns the end of each line. A base that retention has spared counts only if there is nothing else.
 func latest(lines []catalog.Line) (all []target) {
-	hasSegments := func(l catalog.Line) bool { return l[0].Tail.End != 0 }
+	isWhole := func(l catalog.Line) bool { return !l[0].IsRemnant() }
 	for _, l := range lines {
-		if hasSegments(l) || !slices.ContainsFunc(lines, hasSegments) {
+		if isWhole(l) || !slices.ContainsFunc(lines, isWhole) {
 			all = append(all, target{l, l[0], l[0].Latest()})
 		}
 	}
 	return all
+}
+
+// recent leaves out the shards whose chains have ended before the others.
+func recent(shards []target) []target {
+	last := slices.MaxFunc(shards, func(a, b target) int { return cmp.Compare(a.goal.Second, b.goal.Second) }).goal.Second
+	return slices.DeleteFunc(slices.Clone(shards), func(t target) bool { return t.goal.Second < last-idleSecondsMax })
 }
 
 // at returns the newest chain of each line that has a second.
@@ -161,12 +167,14 @@ func checkOneFleet(targets []target) error {
 		first, last, _ := t.chain.Period()
 		fmt.Fprintf(&list, "\n  --chain %s  %s to %s%s", t.chain.Name, aof.FormatTime(first), aof.FormatTime(last),
 			describe(t.chain))
+		if len(t.chain.Faults) > 0 {
+			fmt.Fprintf(&list, "; %v", t.chain.Faults[0])
+		}
 	}
 	if isOne {
 		return nil
 	}
-	return fmt.Errorf("the archive has histories of which none continues the others, as of an old and a new fleet. "+
-		"Choose one:%s", &list)
+	return fmt.Errorf("the archive has several histories, as of different fleets or after FORCE. Choose one:%s", &list)
 }
 
 // warnOfBaseless names the chains that have later writes than the targets, but cannot be replayed.
@@ -196,5 +204,6 @@ func (t *target) goBeforeFlush(ctx context.Context, which string) error {
 			}
 		}
 	}
-	return errors.New("the archive has no such flush: see valkey-archive list")
+	return errors.New("the archive has no such flush: see valkey-archive list. A renamed one is noted only if run has " +
+		"--rename-command; otherwise use --at")
 }

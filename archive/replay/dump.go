@@ -76,9 +76,8 @@ func period(l catalog.Line) (first, last int64) {
 func (c *Choice) attempts() (all []Choice) {
 	second := c.Second
 	if c.isLatest {
-		hasEnded := func(t target) bool { return t.goal.Second < second-idleSecondsMax }
-		all = append(all, Choice{Second: second, targets: slices.DeleteFunc(slices.Clone(c.targets), hasEnded)})
-		if slices.ContainsFunc(c.targets, hasEnded) {
+		all = append(all, Choice{Second: second, targets: recent(c.targets)})
+		if len(all[0].targets) < len(c.targets) {
 			all = append(all, *c)
 		}
 		second--

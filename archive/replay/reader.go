@@ -3,6 +3,7 @@ package replay
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -41,6 +42,7 @@ func (r *Reader) replay(ctx context.Context, p *catalog.Plan, keys []byte, dump 
 
 // recover writes the dump of a target. If an object is unusable, it tries the way from an earlier base.
 func (r *Reader) recover(ctx context.Context, t target, keys []byte, dump string) (got persist.Recovered, err error) {
+	var cause string
 	for {
 		p, err := t.chain.Plan(ctx, t.goal)
 		if err == nil {
@@ -53,8 +55,13 @@ func (r *Reader) recover(ctx context.Context, t target, keys []byte, dump string
 			return got, nil
 		}
 		if gap, isGap := errors.AsType[*catalog.GapError](err); isGap {
-			return got, r.unreachable(ctx, t.line, t.goal.Second, gap.Reason)
+			reason := gap.Reason
+			if len(t.chain.Faults) > 0 && cause == "" {
+				reason += "; " + t.chain.Faults[0].Error()
+			}
+			return got, r.unreachable(ctx, t.line, t.goal.Second, cmp.Or(cause, reason))
 		}
+		cause = cmp.Or(cause, err.Error())
 		if err := r.exclude(ctx, t, p, err); err != nil {
 			return got, err
 		}
@@ -97,13 +104,9 @@ func (r *Reader) exclude(ctx context.Context, t target, p *catalog.Plan, failure
 	return nil
 }
 
-// faultsNamed is how many unusable objects of each chain an error names.
-const faultsNamed = 3
-
 // unreachable returns the error for a second that cannot be restored, with the nearest that the chains do have.
 func (r *Reader) unreachable(ctx context.Context, chains []*catalog.Chain, second int64, reason string) error {
 	var before, after int64
-	var reasons []string
 	for _, c := range chains {
 		survey, err := c.Survey(ctx, 0)
 		if err != nil {
@@ -117,9 +120,6 @@ func (r *Reader) unreachable(ctx context.Context, chains []*catalog.Chain, secon
 				after = first
 			}
 		}
-		for _, fault := range c.Faults[:min(len(c.Faults), faultsNamed)] {
-			reasons = append(reasons, fault.Error())
-		}
 	}
 	advice := "No other time can be restored either"
 	switch {
@@ -128,8 +128,7 @@ func (r *Reader) unreachable(ctx context.Context, chains []*catalog.Chain, secon
 	case before != 0 || after != 0:
 		advice = "The nearest good time is " + aof.FormatTime(max(before, after))
 	}
-	return fmt.Errorf("cannot restore %s: %s\n%s", aof.FormatTime(second), strings.Join(append(reasons, reason), "; "),
-		advice)
+	return fmt.Errorf("cannot restore %s: %s\n%s", aof.FormatTime(second), reason, advice)
 }
 
 func (r *Reader) readUsers(ctx context.Context, c *catalog.Chain, u object.Users) (string, error) {

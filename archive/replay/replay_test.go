@@ -115,3 +115,20 @@ func checkAdvice(t *testing.T, folder, offset, refusal string) {
 	must(t, err)
 	must(t, restore(t, folder, at.Unix()))
 }
+
+func TestVerifyTellsExpiryFromLoss(t *testing.T) {
+	folder := t.TempDir()
+	must(t, os.CopyFS(folder, os.DirFS(stored)))
+	r, _ := open(t, folder)
+	c := r.Catalog.Chains[0]
+	e, err := c.Expiry(t.Context(), 1)
+	must(t, err)
+	must(t, e.Delete(t.Context()))
+	must(t, r.Verify(t.Context(), Request{}))
+
+	must(t, os.RemoveAll(filepath.Join(folder, c.Name, "log")))
+	r, _ = open(t, folder)
+	if err := r.Verify(t.Context(), Request{}); err == nil {
+		t.Error("an archive without segments is sound")
+	}
+}

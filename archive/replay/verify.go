@@ -23,7 +23,7 @@ func (r *Reader) Verify(ctx context.Context, want Request) error {
 	var faults []error
 	for _, c := range r.Catalog.Chains {
 		if slices.Contains(chosen, c) {
-			found, err := r.verifyChain(ctx, c)
+			found, err := r.verifyBesideRetention(ctx, c)
 			if err != nil {
 				return err
 			}
@@ -32,11 +32,31 @@ func (r *Reader) Verify(ctx context.Context, want Request) error {
 	}
 	if len(faults) == 0 {
 		r.warnOfBaseless(latest(lines))
+		for _, t := range latest(lines) {
+			r.UI.Say("%s ends at %s.", t.chain.Name, aof.FormatTime(t.goal.Second))
+		}
 		r.UI.Say("The archive is sound.")
 		return nil
 	}
+	r.UI.Say("If a damaged object keeps the present from being restored, move it away and restart the archiver, which " +
+		"then takes a base.")
 	r.UI.Say("These times can still be restored:")
 	return errors.Join(append(faults, r.List(ctx, want))...)
+}
+
+// verifyBesideRetention begins again if faults may be objects that have expired meanwhile.
+func (r *Reader) verifyBesideRetention(ctx context.Context, c *catalog.Chain) ([]error, error) {
+	const attemptsMax = 3
+	for attempt := 1; ; attempt++ {
+		faults, err := r.verifyChain(ctx, c)
+		if len(faults) == 0 && err == nil || attempt == attemptsMax || !c.HasShrunk(ctx) {
+			return faults, err
+		}
+		r.UI.Say("%s: objects have expired meanwhile, so it is read again.", c.Name)
+		if err := c.Relist(ctx); err != nil || len(c.Bases)+len(c.Faults) == 0 {
+			return nil, err
+		}
+	}
 }
 
 func (r *Reader) verifyChain(ctx context.Context, c *catalog.Chain) (faults []error, err error) {
