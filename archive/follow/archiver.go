@@ -104,7 +104,7 @@ func Primaries(g *sentinels.Group) (names []string, err error) {
 	}
 	chosen := slices.IndexFunc(all, func(p sentinels.Row) bool { return p["name"] == g.Name() })
 	if chosen < 0 && g.Name() != "" {
-		return nil, fmt.Errorf("no primary is called %q", g.Name())
+		return nil, fmt.Errorf("no primary is called %q: without --primary-name, all are archived", g.Name())
 	}
 	for i, p := range all {
 		if chosen < 0 || i == chosen || p["shard-cluster"] != "" && p["shard-cluster"] == all[chosen]["shard-cluster"] {

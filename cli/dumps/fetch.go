@@ -21,7 +21,7 @@ func (w *Workspace) Fetch(ctx context.Context, server *remote.Node, to io.Writer
 	defer n.Close()
 	// A client that announces no version may get an older RDB format, which lacks some types.
 	options := [][2]string{{"capa", "eof"}, {"capa", "stale-dump"}, {"version", manual.Version}}
-	if !closesEarly(n) {
+	if w.HasRecentServers || !closesEarly(n) {
 		options = append(options, [2]string{"rdb-only", "1"})
 	}
 	for _, option := range options {

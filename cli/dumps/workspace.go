@@ -13,6 +13,9 @@ import (
 
 // Workspace opens, downloads and verifies dumps. Its files stay open until it is closed.
 type Workspace struct {
+	// HasRecentServers spares Fetch its test for release 0.4.0, which a user with few rights is denied.
+	HasRecentServers bool
+
 	ui *report.Console
 	// timeout limits the wait for a server's dump to begin.
 	timeout time.Duration
