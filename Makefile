@@ -241,6 +241,10 @@ dist-test: packages image ## packages and image as users install them (RUN=Image
 	$(call pick_tests,dist,./testenv/installed); \
 	$(call tests,dist) -tags $(TAGS),dist -count=1 -timeout 150m -run "$$run" ./testenv/installed
 
+.PHONY: swift
+swift: ## the archive's storage against a real S3 service; needs Debian's python3-swift
+	$(call tests,swift) -count=1 ./archive/place -run Swift -swift
+
 .PHONY: compat
 compat: ## beside a real Valkey (VALKEY=<its folder>) and Redis: replies, links, files; REWRITE=1 records replies
 	VALKEY=$(abspath $(VALKEY)) $(call tests,compat) -count=1 ./testenv/compat $(if $(REWRITE),-run TestScripts -rewrite)

@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"sync/atomic"
 	"time"
 )
 
@@ -43,18 +44,26 @@ type watchdog struct{ next http.RoundTripper }
 func (w watchdog) RoundTrip(request *http.Request) (*http.Response, error) {
 	patience := patienceFor(request)
 	ctx, cancel := context.WithCancelCause(request.Context())
-	alarm := time.AfterFunc(patience, func() { cancel(fmt.Errorf("the service was silent for %v", patience)) })
+	end := func() { cancel(fmt.Errorf("the service was silent for %v", patience)) }
+	// The request's body may be read, and so set the alarm again, after the answer has come.
+	var isAnswered atomic.Bool
+	alarm := time.AfterFunc(patience, func() {
+		if !isAnswered.Load() {
+			end()
+		}
+	})
 	defer alarm.Stop()
 	request = request.WithContext(ctx)
 	if request.Body != nil && request.Body != http.NoBody {
 		request.Body = sentBody{ReadCloser: request.Body, alarm: alarm, patience: patience}
 	}
 	response, err := w.next.RoundTrip(request)
+	isAnswered.Store(true)
 	if err != nil {
 		cancel(nil)
 		return nil, err
 	}
-	response.Body = receivedBody{body: response.Body, alarm: alarm, patience: patience, cancel: cancel}
+	response.Body = receivedBody{body: response.Body, end: end, patience: patience, cancel: cancel}
 	return response, nil
 }
 
@@ -79,17 +88,17 @@ func (b sentBody) Read(p []byte) (int, error) {
 	return b.ReadCloser.Read(p)
 }
 
-// receivedBody sets the alarm only during a read, since its reader may be busy for long.
+// receivedBody sets an alarm only during a read, since its reader may be busy for long.
 type receivedBody struct {
 	body     io.ReadCloser
-	alarm    *time.Timer
+	end      func()
 	patience time.Duration
 	cancel   context.CancelCauseFunc
 }
 
 func (b receivedBody) Read(p []byte) (int, error) {
-	b.alarm.Reset(b.patience)
-	defer b.alarm.Stop()
+	alarm := time.AfterFunc(b.patience, b.end)
+	defer alarm.Stop()
 	return b.body.Read(p)
 }
 
