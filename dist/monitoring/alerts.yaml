@@ -42,6 +42,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is a strict primary without its lease, and serves no data"
           description: "sync_obstacle in INFO replication has the reason."
+      - alert: ValkeyArchiveStale
+        # Only a primary counts, because a replica that is cut off hears of no upload.
+        expr: redis_archive_age_seconds > 60 and on (job, instance) redis_instance_info{role="master"}
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The archive of {{ $labels.instance }} lacks the last {{ $value | humanizeDuration }}"
       - alert: ValkeyStrictModeOff
         # The series exists only in strict mode. The alert ends after a day, because the mode may be off on purpose.
         expr: >-

@@ -41,6 +41,10 @@ func scrapes(t *testing.T) (all []string) {
 		await(t, next.URL("/metrics"), 200, "redis_connected_slave_lag_bytes"),
 		await(t, replica.URL("/metrics"), 200, `redis_db_keys{db="db0"} 1`))
 
+	testenv.Spawn(t, exec.Command(testenv.Ours.Tool(t, "valkey-archive"), "run", "--sentinel", f.Sentinels[0].Addr,
+		"--to", t.TempDir()))
+	all = append(all, await(t, next.URL("/metrics"), 200, "\nredis_archive_newest_time "))
+
 	frontHTTP := must(testenv.FreePort())
 	testenv.Spawn(t, exec.Command(testenv.Ours.Tool(t, "valkey-sentinel"), "front", "--name", ha.Name,
 		"--sentinels", f.Sentinels[0].Addr, "--port", must(testenv.FreePort()), "--http-port", frontHTTP))

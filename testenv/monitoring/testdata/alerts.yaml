@@ -30,6 +30,12 @@ tests:
       - {series: 'redis_sentinel_last_backup_age_seconds{job="v",instance="a",master_name="unsaved"}', values: 99000+60x11}
       - {series: 'redis_sentinel_last_backup_age_seconds{job="v",instance="a",master_name="saved"}', values: 86000+60x11}
       - {series: 'redis_sentinel_last_backup_age_seconds{job="v",instance="cut-off",master_name="saved"}', values: 172400+60x11}
+      - {series: 'redis_archive_age_seconds{job="v",instance="unarchived"}', values: 0+60x11}
+      - {series: 'redis_instance_info{job="v",instance="unarchived",role="master"}', values: 1x11}
+      - {series: 'redis_archive_age_seconds{job="v",instance="idle"}', values: 11x11}
+      - {series: 'redis_instance_info{job="v",instance="idle",role="master"}', values: 1x11}
+      - {series: 'redis_archive_age_seconds{job="v",instance="cut-off"}', values: 0+60x11}
+      - {series: 'redis_instance_info{job="v",instance="cut-off",role="slave"}', values: 1x11}
       - {series: 'redis_set_aside_items{job="v",instance="keeper"}', values: 2x11}
       - {series: 'redis_set_aside_items{job="v",instance="cache"}', values: 0x11}
       - {series: 'redis_set_aside_blocks_sync{job="v",instance="refuses"}', values: 1x11}
@@ -51,6 +57,7 @@ tests:
           - {labels: '{alertname="ValkeyMemoryNearlyFull",instance="full"}', value: 1}
           - {labels: '{alertname="ValkeyNoFailoverPossible",master_name="exposed"}', value: 1}
           - {labels: '{alertname="ValkeyFailoverAtRisk",master_name="risky"}', value: 1}
+          - {labels: '{alertname="ValkeyArchiveStale",instance="unarchived"}', value: 1}
           - {labels: '{alertname="ValkeyBackupStale",master_name="unsaved"}', value: 1}
           - {labels: '{alertname="ValkeyFailoverPaused",master_name="paused"}', value: 1}
           - {labels: '{alertname="ValkeyRefusingCommands",instance="no-memory"}', value: 1}
