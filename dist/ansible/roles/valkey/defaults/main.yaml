@@ -42,6 +42,19 @@ valkey_front_port: "{{ 6400 if valkey_exactly_once | bool else 0 }}"
 # More options of valkey-sentinel front, such as "--http-port 8400".
 valkey_front_options: ""
 
+# Where every write and the users are archived: s3://bucket/prefix, or a folder that all machines share. It needs strict
+# mode. Empty means nowhere.
+valkey_archive: ""
+# For S3: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and perhaps AWS_REGION, AWS_ENDPOINT_URL or AWS_CA_BUNDLE.
+valkey_archive_environment: {}
+# Asks the cloud for the machine's credentials, in place of those keys.
+valkey_archive_instance_credentials: false
+# A public key of age ("age1..."), for which the archive is encrypted.
+valkey_archive_recipient: ""
+valkey_archive_keep: 7d
+# More options of valkey-archive run, such as "--base-every 6h".
+valkey_archive_options: ""
+
 # When each machine backs the fleet up, as a time of systemd in quotes: "daily", "03:00". Empty means never.
 valkey_backup_schedule: ""
 valkey_backup_folder: /var/backups/valkey

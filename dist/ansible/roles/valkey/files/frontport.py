@@ -6,7 +6,7 @@ import re
 import time
 
 import conffile
-from system import Failure, run, succeeds
+from system import Failure, journal, run, succeeds
 
 
 def addresses(environment):
@@ -44,10 +44,6 @@ class FrontPort:
         run("systemctl", "enable", self.unit)
         return succeeds("systemctl", "reload", self.unit)
 
-    def log(self, since):
-        run("journalctl", "--sync")
-        return run("journalctl", "--unit", self.unit, "--since", f"@{since:.6f}", "--output", "cat")
-
     def change(self, environment):
         """Runs the installed program with new settings. If it refuses them, the front port keeps its former ones."""
         former, began = self.environment(), time.time()
@@ -58,10 +54,10 @@ class FrontPort:
             if addresses(environment) == addresses(former):
                 conffile.replace(self.path, former, "root")
                 raise Failure("the front port does not reload, so check valkey_front_port and valkey_front_options:\n"
-                              f"{self.log(began)}It runs with its former settings.")
+                              f"{journal(self.unit, began)}It runs with its former settings.")
         if self.start(environment):
             return
-        log = self.log(began)
+        log = journal(self.unit, began)
         if not former:
             self.remove()
         elif self.start(former):

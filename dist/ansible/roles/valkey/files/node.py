@@ -13,6 +13,7 @@ import socket
 import subprocess
 import sys
 
+import archiver
 import conffile
 import restarts
 from backups import Backups
@@ -129,8 +130,10 @@ class Node:
                            [addresses[host] for host in sentinel_hosts], self.address, self.ports, current,
                            wanted["tls"], int(wanted["wait_seconds"]))
         self.shards = Shards(self.fleet, list(shards), wanted["shards_confirm"])
-        # A backup covers all shards, so the machines of the first one suffice.
+        # Backups and archives cover all shards, so the machines of the first one suffice.
         self.backups = Backups(self.fleet, **wanted.get("backup", {}) if self.shards.is_first() else {})
+        self.archiver = archiver.Archiver(self.fleet, self.settings["server"].get(CERTIFICATES, ""),
+                                          **wanted.get("archive", {}) if self.shards.is_first() else {})
 
     def lacks_its_name(self, service):
         key = {"server": "replica-announce-ip", "sentinel": "sentinel announce-ip"}[service]
@@ -236,6 +239,7 @@ class Node:
         """Changes nothing."""
         self.refuse_unsafe()
         self.backups.check()
+        self.archiver.check()
         if self.certificates:
             self.certificates.check()
         stopped = [service for service in self.services if not is_running(service)]
@@ -248,8 +252,10 @@ class Node:
         changes += ["change the front port"] * self.front_differs() + ["change the backups"] * self.backups.differ()
         changes += ["change the pause before a restart"] * restarts.differ(self.wanted.get("exactly_once"))
         changes += ["form and balance the shards"] * self.shards_differ()
+        archive = self.archiver.differs() or self.record.get("archive", {}) != self.archiver.state()
+        changes += ["change the archive"] * archive
         return {
-            "host": self.wanted["host"], "services": self.services,
+            "host": self.wanted["host"], "services": self.services, "archive": archive,
             "new": self.new, "stopped": bool(stopped), "outdated": self.outdated(), "changes": changes,
             "blank": not has_data(FOLDERS["server"]) and not any(file.exists for file in self.files.values()),
             "settings": [] if self.new else list(self.pending("server")), "passwords": bool(passwords) and not self.new,
@@ -290,21 +296,23 @@ class Node:
             if found["variable"] == self.settings["server"].get(key):
                 self.files["server"].set(key, *found["values"])
 
-    def packages_know_recovery_time(self):
+    def package_has(self, package, path):
         if self.outdated():
-            return EXACTLY_ONCE_FILE in run("dpkg-deb", "--contents", f"{self.wanted['packages']}/valkey-sentinel.deb")
-        return os.path.exists(EXACTLY_ONCE_FILE)
+            return path in run("dpkg-deb", "--contents", f"{self.wanted['packages']}/{package}.deb")
+        return os.path.exists(path)
 
     def check_recovery_time(self):
         """Refuses what would keep a sentinel from starting again."""
         if RECOVERY_TIME not in self.wanted["primary"] or "sentinel" not in self.services:
             return
-        if not self.packages_know_recovery_time():
+        if not self.package_has("valkey-sentinel", EXACTLY_ONCE_FILE):
             raise Failure(f"valkey_exactly_once and {RECOVERY_TIME} need packages newer than release 0.6.0")
 
     def prepare(self):
         """Lets running services accept what the next steps bring. That needs no healthy fleet."""
         self.check_recovery_time()
+        if self.archiver.place and not self.package_has("valkey-tools", archiver.PROGRAM):
+            raise Failure("valkey_archive needs packages newer than release 0.7.0")
         keep_cli(f"{self.wanted['packages']}/valkey-tools.deb" if self.outdated() or self.new else None)
         if self.wanted["cluster"]:
             self.shards.check_release()
@@ -511,6 +519,29 @@ class Node:
             self.backups.apply()
         return {"changed": changed}
 
+    def run_archiver(self):
+        changed = self.archiver.apply()
+        if changed and self.archiver.place:
+            # The fleet may know of this place from now on, even if no upload ever succeeds.
+            place = self.archiver.state()["place"]
+            former = self.record.get("archive", {}).get("place", place)
+            self.record["archive"] = {"place": place if former == place else "several"}
+            self.save_record()
+        return {"changed": changed}
+
+    def confirm_archive(self):
+        """Runs when all archivers have changed, because the fleet forgets only a place that none is connected for."""
+        former, wanted = self.record.get("archive", {}), self.archiver.state()
+        if former == wanted:
+            return {"changed": False}
+        if former and former["place"] != wanted.get("place"):
+            self.archiver.forget()
+        if wanted:
+            self.archiver.await_upload()
+        self.record["archive"] = wanted
+        self.save_record()
+        return {"changed": True}
+
     def front_environment(self):
         """Returns the file that the front port's unit reads, which is empty if none is wanted."""
         front = self.wanted.get("front", {"port": 0})
@@ -554,7 +585,8 @@ class Node:
 
 STEPS = {"survey": Node.survey, "install": Node.install, "prepare": Node.prepare, "write": Node.write,
          "passwords": Node.rotate, "mode": Node.switch_mode, "configure": Node.configure, "hand-over": Node.hand_over,
-         "settle": Node.settle, "balance": Node.balance, "front": Node.front, "backups": Node.schedule_backups}
+         "settle": Node.settle, "balance": Node.balance, "front": Node.front, "backups": Node.schedule_backups,
+         "archiver": Node.run_archiver, "archive": Node.confirm_archive}
 
 
 def main():

@@ -26,5 +26,10 @@ def is_running(service):
     return succeeds("systemctl", "is-active", "--quiet", "valkey-" + service)
 
 
+def journal(unit, since):
+    run("journalctl", "--sync")
+    return run("journalctl", "--unit", unit, "--since", f"@{since:.6f}", "--output", "cat")
+
+
 def digest(text):
     return hashlib.sha256(os.fsencode(text)).hexdigest()

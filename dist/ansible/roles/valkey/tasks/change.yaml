@@ -11,6 +11,13 @@
   register: valkey_step
   changed_when: valkey_step.rc == 0 and (valkey_step.stdout | from_json).changed
 
+# Before strict mode ends, or older packages take its unit away.
+- name: Remove the archiver
+  ansible.builtin.command: "{{ valkey_node }} archiver"
+  register: valkey_step
+  changed_when: valkey_step.rc == 0 and (valkey_step.stdout | from_json).changed
+  when: not valkey_archive and valkey_found.archive
+
 - name: Stop the whole fleet
   ansible.builtin.include_tasks: stop.yaml
   when: valkey_stop_all | bool and not valkey_found.new
@@ -80,3 +87,15 @@
   ansible.builtin.command: "{{ valkey_node }} backups"
   register: valkey_step
   changed_when: valkey_step.rc == 0 and (valkey_step.stdout | from_json).changed
+
+- name: Start or change the archivers
+  ansible.builtin.include_tasks: step.yaml
+  vars: {valkey_step_name: archiver}
+  loop: "{{ ansible_play_batch if valkey_archive else [] }}"
+  loop_control: {loop_var: valkey_turn}
+
+- name: Have the fleet forget a former archive, and wait for an upload to the present one
+  ansible.builtin.command: "{{ valkey_node }} archive"
+  register: valkey_step
+  changed_when: valkey_step.rc == 0 and (valkey_step.stdout | from_json).changed
+  when: valkey_archive | default('', true) != '' or valkey_found.archive

@@ -37,6 +37,12 @@
     - about: front port of a cluster
       holds: "{{ valkey_shards | int == 1 or valkey_front_port | int == 0 }}"
       otherwise: A front port leads to one shard only, so set valkey_front_port to 0.
+    - about: archive
+      holds: "{{ not valkey_archive or valkey_strict | bool }}"
+      otherwise: valkey_archive needs valkey_strict or valkey_exactly_once.
+    - about: environment of the archive
+      holds: "{{ valkey_archive_environment is mapping }}"
+      otherwise: valkey_archive_environment must map the names of variables to their values.
     - about: passwords
       holds: "{{ valkey_password | default('', true) != '' and valkey_sentinel_password | default('', true) != '' }}"
       otherwise: valkey_password or valkey_sentinel_password is empty. The example inventory reads VALKEYCLI_AUTH.
@@ -76,7 +82,7 @@
     argv: [/usr/bin/python3, -c, "{{ lookup('ansible.builtin.file', 'unpack.py') }}", "{{ valkey_stage }}"]
     stdin: "{{ {'program': program, 'variables': {'wanted': valkey_wanted, 'passwords': passwords, 'certificates': certificates}} | to_json }}"
   vars:
-    sources: [node.py, backups.py, certificates.py, conffile.py, fleet.py, frontport.py, restarts.py, shards.py, system.py]
+    sources: [node.py, archiver.py, backups.py, certificates.py, conffile.py, fleet.py, frontport.py, restarts.py, shards.py, system.py]
     program: "{{ dict(sources | zip(query('ansible.builtin.file', *sources))) }}"
     passwords: {server: "{{ valkey_password | string }}", sentinel: "{{ valkey_sentinel_password | string }}"}
     files: "{{ query('ansible.builtin.vars', *valkey_tls_variables) }}"

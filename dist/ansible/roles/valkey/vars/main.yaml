@@ -65,6 +65,13 @@ valkey_wanted:
     {{ valkey_machines | map('extract', hostvars) | rejectattr('valkey_address', 'defined')
        | map(attribute='inventory_hostname') | list }}
   reserved: "{{ valkey_reserved }}"
+  archive:
+    place: "{{ valkey_archive }}"
+    environment: "{{ valkey_archive_environment }}"
+    instance: "{{ valkey_archive_instance_credentials | bool }}"
+    recipient: "{{ valkey_archive_recipient }}"
+    keep: "{{ valkey_archive_keep }}"
+    options: "{{ valkey_archive_options }}"
   backup:
     schedule: "{{ valkey_backup_schedule }}"
     folder: "{{ valkey_backup_folder }}"
