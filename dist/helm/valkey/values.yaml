@@ -41,7 +41,7 @@ server:
   storage: {size: 8Gi, className: ""}
   # Half of it is for the primary's failover and the wait for a healthy fleet, and the rest for saving.
   terminationGracePeriodSeconds: 120
-  # The values from here on also exist under sentinel, front and backup.
+  # The values from here on also exist under sentinel, front, archive and backup.
   # Without resources, a pod requests 50m of CPU and 64Mi. Request the memory that a server's data needs.
   resources: {}
   nodeSelector: {}
@@ -80,6 +80,24 @@ readService:
   enabled: false
   type: ClusterIP
   annotations: {}
+
+# A continuous archive of every write and the users. It needs strict or exactlyOnce.
+archive:
+  # This switches it on: s3://bucket/prefix, or a folder below /archive, where existingClaim is mounted.
+  to: ""
+  # A secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and perhaps AWS_REGION or AWS_ENDPOINT_URL.
+  existingSecret: ""
+  # Asks the cloud for the credentials of the service account or node, in place of those keys.
+  instanceCredentials: false
+  # More than one replica needs ReadWriteMany.
+  existingClaim: ""
+  # One works, and the others stand by.
+  replicas: 2
+  # A public key of age ("age1..."), for which the archive is encrypted.
+  recipient: ""
+  keep: 7d
+  # More arguments of valkey-archive run, such as [--base-every, 6h].
+  options: []
 
 # A CronJob that writes dated dumps to a claim of yours, which outlives the release.
 backup:

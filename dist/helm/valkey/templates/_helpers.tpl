@@ -32,7 +32,7 @@ annotations: {{ toJson . }}
 {{- end }}
 {{- end }}
 
-{{/* The templates below take (list $ COMPONENT). That of a pod is server, sentinel, front or backup. */}}
+{{/* The templates below take (list $ COMPONENT). That of a pod is server, sentinel, front, archive or backup. */}}
 
 {{- define "valkey.selector" -}}
 {{ include "valkey.release" (first .) }}

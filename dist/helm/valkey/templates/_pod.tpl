@@ -57,6 +57,13 @@ volumes:
   - name: backups
     persistentVolumeClaim: {claimName: {{ required "backups need backup.existingClaim" $own.existingClaim | quote }}}
   {{- end }}
+  {{- if eq (last .) "archive" }}
+  - {name: spool, emptyDir: {}}
+  {{- if hasPrefix "/" $own.to }}
+  - name: archive
+    persistentVolumeClaim: {claimName: {{ required "a folder needs archive.existingClaim" $own.existingClaim | quote }}}
+  {{- end }}
+  {{- end }}
   {{- range $own.extraVolumes }}
   - {{ toJson . }}
   {{- end }}
@@ -132,6 +139,12 @@ volumeMounts:
   {{- end }}
   {{- if eq (last .) "backup" }}
   - {name: backups, mountPath: /backups}
+  {{- end }}
+  {{- if eq (last .) "archive" }}
+  - {name: spool, mountPath: /spool}
+  {{- if hasPrefix "/" $own.to }}
+  - {name: archive, mountPath: /archive}
+  {{- end }}
   {{- end }}
   {{- range $own.extraVolumeMounts }}
   - {{ toJson . }}

@@ -13,6 +13,15 @@ rules:
       summary: "{{ `{{ $value }}` }} of the {{ . }} pods of {{ $job }} answer scrapes"
   {{- end }}
   {{- end }}
+  {{- if (.Values.archive).to }}
+  - alert: ValkeyArchiveMissing
+    expr: absent(redis_archive_age_seconds)
+    for: 10m
+    labels: {severity: warning}
+    annotations:
+      summary: "No archiver has reached the servers of {{ include "valkey.name" . }}"
+      description: "See the logs of the Deployment {{ include "valkey.name" . }}-archive."
+  {{- end }}
   {{- if (.Values.backup).enabled }}
   - alert: ValkeyBackupMissing
     expr: >-
