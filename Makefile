@@ -28,6 +28,8 @@ ONLY      ?=
 STRICT    ?=
 EXACTLY_ONCE ?=
 SHARDS    ?=
+# Only the command line sets this: so common a name may mean something else in the environment.
+ARCHIVE   :=
 COUNT     ?= 10
 BENCH     ?= .
 BASE      ?=
@@ -79,7 +81,7 @@ tests = go run ./tools/testreport -tier $(1) $(if $(filter listed,$(SKIPS)),-str
 CHECKED    := $(if $(SHORT),./frontend/... ./internal/... ./quorum/... ./sentinel/... ./server/... ./store/... ./testenv/sim,./...)
 TESTED     := go list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' -tags $(TAGS),invariants $(CHECKED)
 LONG_RACES := $(if $(SHORT),|SameData|LoopAllocatesNothing|CopyOfTablesStandsAlone|TheAdvisedRulesRestoreEveryUser|Scripts)
-LONG_E2E   := InstallFromGit|ResidentMemory|FleetGrowsToThreeShardsAndBack
+LONG_E2E   := InstallFromGit|FleetToolKeepsItsArchiver|ResidentMemory|FleetGrowsToThreeShardsAndBack
 
 # The race tier leaves out the pure packages of tools/tidy/floors.go, and the tests that only drive or read them.
 SEQUENTIAL := go run ./tools/sequential; go list ./testenv/sim ./testenv/mutants ./tools/tidy
@@ -264,8 +266,8 @@ FLEET := go run ./tools/fleet -bin $(if $(VALKEY),$(abspath $(VALKEY)),bin -http
 .PHONY: fleet-tool up down status failover-demo maintenance-demo crash-demo
 fleet-tool:
 	@go build -v -o /dev/null ./tools/fleet $(PROGRESS)
-up: $(if $(VALKEY),,build) fleet-tool ## start a primary, two replicas, three sentinels and a front port here, in .fleet/ (EXACTLY_ONCE=1: a fault is only a pause; STRICT=1: in strict mode, with quick detection; SHARDS=3: a strict cluster)
-	@$(FLEET) up
+up: $(if $(VALKEY),,build) fleet-tool ## start a primary, two replicas, three sentinels and a front port here, in .fleet/ (EXACTLY_ONCE=1: a fault is only a pause; STRICT=1: in strict mode, with quick detection; SHARDS=3: a strict cluster; ARCHIVE=<folder or s3://bucket/prefix>: strict, with an archive)
+	@$(FLEET) -archive '$(ARCHIVE)' up
 status: ## say who is what in the fleet
 	@$(FLEET) status
 failover-demo: $(if $(VALKEY),,build) fleet-tool ## kill the fleet's primary under a writing client, and tell what happens when

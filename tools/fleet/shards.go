@@ -72,6 +72,9 @@ func shardsUp(ctx context.Context, o options) error {
 	if err != nil {
 		return err
 	}
+	if err := bringArchiver(ctx, c.Shards[0], o); err != nil {
+		return err
+	}
 	showShards(c)
 	first := c.Shards[0]
 	showPage(first)
@@ -104,6 +107,7 @@ func showShards(c *ha.StrictCluster) {
 	}
 	fmt.Printf("\nsentinels, on %s\n", c.Shards[0].Name())
 	showSentinels(c.Shards[0])
+	showArchiver(c.Shards[0])
 }
 
 func describeSlots(f *ha.Fleet) string {
