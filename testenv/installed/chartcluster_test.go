@@ -140,10 +140,11 @@ func TestChartRefusesAChangeOfStorage(t *testing.T) {
 }
 
 // TestChartAlertsOnWhatNeverExisted checks the alerts for metrics that have never appeared: the servers are healthy,
-// but one sentinel has no scrape target, and there is no front port and no backup.
+// but one sentinel has no scrape target, and there is no front port, archiver or backup.
 func TestChartAlertsOnWhatNeverExisted(t *testing.T) {
 	needPrograms(t, "promtool")
-	const values = "prometheusRule: {enabled: true}\nbackup: {enabled: true, existingClaim: backups}"
+	const values = "prometheusRule: {enabled: true}\nbackup: {enabled: true, existingClaim: backups}\n" +
+		"strict: true\narchive: {to: /archive, existingClaim: archive}"
 	groups := buildChartTools(t).render(t, chartAuth+values).find(t, "PrometheusRule", "db-valkey").Spec.Groups
 	const test = `
 rule_files: [%s]
@@ -166,6 +167,7 @@ tests:
         exp_samples:
           - {labels: '{alertname="ValkeyPodsMissing",job="db-valkey-sentinel"}', value: 1}
           - {labels: '{alertname="ValkeyPodsMissing",job="db-valkey-front"}', value: 1}
+          - {labels: '{alertname="ValkeyArchiveMissing"}', value: 1}
           - {labels: '{alertname="ValkeyBackupMissing",job="db-valkey-sentinel",master_name="unsaved"}', value: 1}
 `
 	rules := writeFile(t, "rules", fmt.Sprintf(`{"groups": %s}`, groups))

@@ -7,6 +7,8 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	"valkey/testenv/fakes3"
 )
 
 // newcomer follows the guide in a checkout of its own, with the shipped inventory.
@@ -76,9 +78,11 @@ func TestGuide(t *testing.T) {
 	n.watch()
 	n.changeASetting()
 	n.backUp()
+	n.archive()
 	n.undoAFlush()
 	n.upgrade()
 	application.want(shop+"GET greeting", "hello")
+	n.loseAllMachines()
 	n.forgetStrictMode()
 }
 
@@ -139,6 +143,29 @@ func (n newcomer) changeASetting() {
 func (n newcomer) backUp() {
 	n.enter(n.block("operate.md", "valkey-ansible-backup"))
 	n.hosts[1].run("valkey-check-rdb /var/backups/valkey/*.rdb")
+}
+
+func (n newcomer) archive() {
+	n.addVariables(strings.Replace(n.block("operate.md", "valkey_archive:"), "example-backups", fakes3.Bucket, 1))
+	n.addVariables("      AWS_ENDPOINT_URL: " + startS3(n.t, n.network).URL + "\n")
+	n.enter("export AWS_ACCESS_KEY_ID=key AWS_SECRET_ACCESS_KEY=" + secretMark)
+	n.enter(n.block("operate.md", "--check"))
+	n.enter(n.block("operate.md", "fleet-archive"))
+}
+
+func (n newcomer) loseAllMachines() {
+	n.enter("fleet SET last words")
+	awaitArchived(n.t, func() string { return n.enter("fleet INFO replication") })
+	chain := n.hosts[0].run("fleet-archive list" + lastChain)
+	docker(n.t, "kill", n.hosts[0].id, n.hosts[1].id, n.hosts[2].id)
+	for i := range n.hosts {
+		n.hosts[i] = n.boot() // It gets an address that was just freed.
+	}
+	_, playbook, _ := strings.Cut(n.block("operate.md", "--check"), "\n")
+	n.enter(playbook)
+	restore := strings.Replace(n.block("repair.md", "fleet-archive"), "--chain NAME", "--yes --chain "+chain, 1)
+	n.hosts[1].run(restore)
+	n.hosts[2].want(shop+"GET last", "words")
 }
 
 func (n newcomer) undoAFlush() {

@@ -77,7 +77,8 @@ type container struct {
 		Name, Value string
 		ValueFrom   struct{ FieldRef struct{ FieldPath string } }
 	}
-	Ports []struct {
+	EnvFrom []struct{ SecretRef struct{ Name string } }
+	Ports   []struct {
 		Name          string
 		ContainerPort int
 	}

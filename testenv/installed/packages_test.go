@@ -41,10 +41,19 @@ func TestFreshPackages(t *testing.T) {
 	m.want("systemctl start valkey-sentinel@two; valkey-cli -p 27000 ping", "PONG")
 	m.want("dpkg-query -W -f '${Homepage}' 'valkey-*' | grep -c valkey.io || true", "0")
 
+	m.want("systemctl list-units --all --no-legend 'valkey-archive*'", "")
+	m.run(`printf 'PLACE=/var/tmp/archive\nOPTIONS=--sentinel 127.0.0.1:27001\n' >/etc/valkey/archive-mymaster.env`)
+	m.run("systemctl start " + archiveUnit)
+	archiver := m.property(archiveUnit, "MainPID")
+
 	m.run(install + "--reinstall /packages/valkey-{tools,server}_*.deb")
 	m.want("valkey-cli get a; valkey-cli config get maxmemory | tail -n 1", "1073741824")
+	if now := m.property(archiveUnit, "MainPID"); now == archiver || now == "0" {
+		t.Errorf("the archiver was process %s before the upgrade, and is %s", archiver, now)
+	}
 	m.run("apt-get -q remove -y 'valkey-*'; ls /var/lib/valkey/dump.rdb /etc/valkey/valkey.conf")
 	m.want("systemctl is-active valkey-server@two valkey-sentinel@two | xargs", "inactive inactive")
+	m.want("systemctl show -P ActiveState "+archiveUnit, "inactive")
 	m.run("apt-get -q purge -y 'valkey-*'")
 	m.want(leftovers, "")
 }

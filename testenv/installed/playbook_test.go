@@ -43,6 +43,8 @@ type variables struct {
 	Config           map[string]string `json:"valkey_config,omitempty"`
 	PrimaryConfig    map[string]string `json:"valkey_primary_config,omitempty"`
 	FrontPort        int               `json:"valkey_front_port,omitempty"`
+	Archive          string            `json:"valkey_archive,omitempty"`
+	ArchiveVariables map[string]string `json:"valkey_archive_environment,omitempty"`
 	BackupSchedule   string            `json:"valkey_backup_schedule"`
 	BackupCommand    string            `json:"valkey_backup_command"`
 	PointInTime      int               `json:"valkey_point_in_time_seconds,omitempty"`

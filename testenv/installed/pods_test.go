@@ -201,10 +201,30 @@ func (k *kube) start(p *pod) {
 		}
 		args = append(args, "-e", v.Name+"="+v.Value)
 	}
+	for _, source := range c.EnvFrom {
+		args = append(args, k.variablesOf(source.SecretRef.Name)...)
+	}
 	for _, m := range c.VolumeMounts {
 		args = append(args, k.mount(p, m.Name, m.MountPath)...)
 	}
 	p.id = docker(k.t, slices.Concat(args, []string{c.Image}, c.Command[1:])...)
+}
+
+// variablesOf returns the options of docker run that make a variable of each key of a secret.
+func (k *kube) variablesOf(secret string) (options []string) {
+	folder := filepath.Join(k.dir, "Secret", secret)
+	keys, err := os.ReadDir(folder)
+	if err != nil {
+		k.t.Fatal(err)
+	}
+	for _, key := range keys {
+		value, err := os.ReadFile(filepath.Join(folder, key.Name()))
+		if err != nil {
+			k.t.Fatal(err)
+		}
+		options = append(options, "-e", key.Name()+"="+string(value))
+	}
+	return options
 }
 
 func (p *pod) passes(check *probe) bool {
