@@ -74,7 +74,9 @@ func (c *chain) finish(s object.Segment) error {
 	return nil
 }
 
-func (c *chain) wantsEverySecond() bool { return c.progress.awaitsBase.Load() }
+func (c *chain) wantsEverySecond() bool {
+	return c.progress.awaitsBase.Load() || c.last.Next <= c.progress.baseSecond.Load()
+}
 
 func (c *chain) releaseFile() {
 	if c.file != nil {

@@ -107,7 +107,11 @@ func (k *keeper) needsBase() bool {
 
 func (k *keeper) setBase(b *catalog.Base) {
 	k.base, k.isKnown = b, true
-	k.progress.isRestorable.Store(b != nil)
+	if b == nil {
+		k.progress.baseSecond.Store(0)
+	} else {
+		k.progress.baseSecond.CompareAndSwap(0, b.Second)
+	}
 }
 
 // audit checks that the place has a base and all segments after it, and then deletes what has expired.

@@ -60,7 +60,7 @@ func (l *link) report(ctx context.Context, p *progress) {
 	defer func() { _ = l.conn.Close() }() // This ends the reads.
 	for {
 		tail, newest := p.tail(), int64(0)
-		if p.isRestorable.Load() {
+		if first := p.baseSecond.Load(); first != 0 && first < tail.Next {
 			newest = tail.Next - 1
 		}
 		ack := resp.AppendCommand(nil, "REPLCONF", "ACK", fmt.Sprint(tail.End), "NEWEST", fmt.Sprint(newest))

@@ -15,8 +15,8 @@ type progress struct {
 	hasBegun atomic.Bool
 	// awaitsBase is set while a base has yet to find its segment.
 	awaitsBase atomic.Bool
-	// isRestorable is set while a base leads to the last segment, as far as is known.
-	isRestorable atomic.Bool
+	// baseSecond is that of some base which leads to the last segment, or 0 if none is known.
+	baseSecond atomic.Int64
 	// wantsUsers asks for the users to be stored again, since the place may have lost them with the base.
 	wantsUsers atomic.Bool
 	// cluster is the id of the primary's strict cluster or "", and nil until the primary has been asked.
