@@ -43,8 +43,8 @@ func renderChart(t *testing.T, file string, exactlyOnce bool) string {
 		"div":  func(a, b int) int { return a / b },
 		"max":  func(a, b int) int { return max(a, b) },
 	})
-	const hosts = `{{ define "valkey.hosts" }}localhost{{ end }}`
-	if _, err := chart.Parse(readSource(t, chartFolder+"templates/_config.tpl") + hosts); err != nil {
+	const others = `{{ define "valkey.hosts" }}localhost{{ end }}{{ define "valkey.bytes" }}0{{ end }}`
+	if _, err := chart.Parse(readSource(t, chartFolder+"templates/_config.tpl") + others); err != nil {
 		t.Fatal(err)
 	}
 	text, err := include("valkey."+file, map[string]any{"Values": values})

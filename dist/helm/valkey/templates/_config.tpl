@@ -68,7 +68,7 @@ name={{ .Values.primaryName }}
 quorum={{ add1 (div .Values.sentinel.replicas 2) }}
 down_after_ms={{ int .Values.sentinel.downAfterMilliseconds }}
 recovery_ms={{ include "valkey.recoveryTime" . }}
-claim_bytes={{ include "valkey.bytes" (toString .Values.server.storage.size) }}
+claim_bytes={{ include "valkey.bytes" (print .Values.server.storage.size) }}
 servers='{{ include "valkey.hosts" (list . "server") }}'
 sentinels='{{ include "valkey.hosts" (list . "sentinel") }}'
 {{- end }}
