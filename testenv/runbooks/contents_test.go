@@ -224,6 +224,7 @@ var testedElsewhere = map[string]sections{
 	"testenv/installed.TestChartUnderFaults":                {"kubernetes.md#kubernetes": 1},
 	"testenv/installed.TestChartRefusesAChangeOfStorage":    {"kubernetes.md#larger-volumes": 1},
 	"testenv/installed.TestChartRestoresABackupWithTLS":     {"kubernetes.md#back-up-and-restore": 2},
+	"testenv/ha.TestArchiveUndoesAFlushAndIsForgotten":      {"archive.md#the-archive": 1},
 	"testenv/installed.TestChartArchives":                   {"kubernetes.md#the-archive": 1},
 	"testenv/interop.TestTools":                             {"migration.md#what-can-be-read": 1},
 	"testenv/interop.TestMigrationFromRedis":                {"migration.md#one-server-of-redis-or-valkey": 0},
