@@ -38,7 +38,7 @@ func TestMergeGoesByTheMapsInTheDumps(t *testing.T) {
 		file, err := os.Create(filepath.Join(folder, "merged"))
 		must(t, err)
 		defer file.Close()
-		err = files.merge(t.Context(), []Fetched{part(1, c.low, "b", "c"), part(2, c.high, "a", "c")}, file)
+		err = files.Merge(t.Context(), []Fetched{part(1, c.low, "b", "c"), part(2, c.high, "a", "c")}, file)
 		if c.want == nil {
 			if !errors.Is(err, ErrMoved) {
 				t.Errorf("%s beside %s: %v", c.low, c.high, err)

@@ -66,8 +66,8 @@ type Log struct {
 	// stream is the replication history, except in tests. It is nil while effects must not reach the replicas.
 	stream  Sink
 	pending Pending
-// gaps counts the calls of NoteGap.
-gaps uint64
+	// gaps counts the calls of NoteGap.
+	gaps uint64
 
 	// parsed is the scratch space of report.
 	parsed observe.Effect
