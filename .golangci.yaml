@@ -98,6 +98,7 @@ linters:
             - "!${config-path}/frontend/{netloop,shell}/**"
             - "!${config-path}/{quorum,sentinel,server}/*.go"
             - "!${config-path}/sentinel/front/**"
+            - "!${config-path}/archive/follow/**"
           deny:
             - pkg: github.com/rs/zerolog
               desc: only the shells log; pure floors return what happened

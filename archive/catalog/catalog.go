@@ -90,7 +90,9 @@ func (a *Catalog) Read(ctx context.Context, name string, use func(io.Reader) err
 }
 
 // Unpack is like Read, but passes the object's content.
-func (a *Catalog) Unpack(ctx context.Context, name string, keys object.Identities, use func(*bufio.Reader) error) error {
+func (a *Catalog) Unpack(
+	ctx context.Context, name string, keys object.Identities, use func(*bufio.Reader) error,
+) error {
 	return a.Read(ctx, name, func(stored io.Reader) error { return object.Unpack(stored, keys, use) })
 }
 
@@ -109,7 +111,7 @@ func (d *download) Read(b []byte) (int, error) {
 		return 0, d.err
 	}
 	n, err := d.from.Read(b)
-	if err != io.EOF { //nolint:errorlint // A wrapped EOF is a broken connection.
+	if err != io.EOF { // A wrapped EOF is a broken connection.
 		d.err = err
 	}
 	return n, err

@@ -85,7 +85,8 @@ func (k *keeper) fetch(ctx context.Context, file io.Writer) (*catalog.Base, erro
 	var dump *dumps.Dump
 	files := dumps.NewWorkspace(report.NewConsole(io.Discard), snapshotWaitMax)
 	files.HasRecentServers = true
-	err = dumps.Stream(packer, func(to io.Writer) error { return files.Fetch(ctx, source, to) }, func(d *dumps.Dump) error {
+	download := func(to io.Writer) error { return files.Fetch(ctx, source, to) }
+	err = dumps.Stream(packer, download, func(d *dumps.Dump) error {
 		dump = d
 		return nil
 	})

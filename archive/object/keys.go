@@ -26,7 +26,7 @@ func (r *Recipients) Add(keyOrFile string) error {
 	if hasSecret(text) {
 		return errors.New("that is a secret key: give the public one, which age-keygen -y prints")
 	}
-	more, err := age.ParseRecipients(strings.NewReader(text))
+	more, err := age.ParseRecipients(strings.NewReader(text)) //nolint:staticcheck // Debian's keys are not post-quantum.
 	if err != nil {
 		return err
 	}

@@ -23,7 +23,7 @@ func must(t testing.TB, err error) {
 
 func newKey(t *testing.T) *age.X25519Identity {
 	t.Helper()
-	key, err := age.GenerateX25519Identity()
+	key, err := age.GenerateX25519Identity() //nolint:staticcheck // the kind that Debian's age-keygen makes
 	must(t, err)
 	return key
 }
@@ -89,7 +89,8 @@ func TestKeys(t *testing.T) {
 			t.Errorf("with %d other keys: %v", len(wrong), err)
 		}
 	}
-	if same := (Recipients{key.Recipient()}); same.Fingerprint() != to.Fingerprint() || other.Fingerprint() == to.Fingerprint() {
+	same := Recipients{key.Recipient()}
+	if same.Fingerprint() != to.Fingerprint() || other.Fingerprint() == to.Fingerprint() {
 		t.Error("fingerprints do not follow the keys")
 	}
 	for _, err := range []error{to.Add(file), to.Add(key.String()), keys.Add(key.String())} {

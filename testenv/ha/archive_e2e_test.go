@@ -117,7 +117,7 @@ func TestArchiveOutlivesTheMachines(t *testing.T) {
 	t.Parallel()
 	o := ha.Options{Strict: true, Lines: modules, User: "admin", Password: "old"}
 	old := newOperator(t, o, nil)
-	key, err := age.GenerateX25519Identity()
+	key, err := age.GenerateHybridIdentity()
 	old.check(err)
 	identity := filepath.Join(t.TempDir(), "identity")
 	old.check(os.WriteFile(identity, []byte(key.String()), 0o600))
