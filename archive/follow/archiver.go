@@ -97,14 +97,22 @@ func (a *archiver) followAll(ctx context.Context) {
 
 // Primaries names the primaries that the sentinels watch. If the group has a name, it leaves out all but that one and
 // the other shards of its cluster.
-func Primaries(g *sentinels.Group) (names []string, err error) {
+func Primaries(g *sentinels.Group) ([]string, error) {
 	all, err := g.Watched()
 	if err != nil {
 		return nil, err
 	}
-	chosen := slices.IndexFunc(all, func(p sentinels.Row) bool { return p["name"] == g.Name() })
-	if chosen < 0 && g.Name() != "" {
-		return nil, fmt.Errorf("no primary is called %q: without --primary-name, all are archived", g.Name())
+	return choose(all, g.Name())
+}
+
+func choose(all []sentinels.Row, name string) (names []string, err error) {
+	chosen := slices.IndexFunc(all, func(p sentinels.Row) bool { return p["name"] == name })
+	isOutside := func(p sentinels.Row) bool {
+		return p["shard-cluster"] == "" || p["shard-cluster"] != all[0]["shard-cluster"]
+	}
+	// The only cluster stays archived when the named shard is removed from it.
+	if chosen < 0 && name != "" && slices.ContainsFunc(all, isOutside) {
+		return nil, fmt.Errorf("no primary is called %q: without --primary-name, all are archived", name)
 	}
 	for i, p := range all {
 		if chosen < 0 || i == chosen || p["shard-cluster"] != "" && p["shard-cluster"] == all[chosen]["shard-cluster"] {
