@@ -15,21 +15,27 @@ import (
 // harm is a kind of finding.
 type harm string
 
-// A client can suffer the first four, and the fleet the others.
+// A client can suffer the first four, the fleet the next five, and the archive an outage or the last three.
 const (
-	lost     harm = "lost"
-	doubled  harm = "doubled"
-	failed   harm = "errors"
-	paused   harm = "pause"
-	notWhole harm = "not-whole"
-	outage   harm = "outage"
-	trace    harm = "trace"
-	exit     harm = "exit"
-	chain    harm = "chain"
+	lost      harm = "lost"
+	doubled   harm = "doubled"
+	failed    harm = "errors"
+	paused    harm = "pause"
+	notWhole  harm = "not-whole"
+	outage    harm = "outage"
+	trace     harm = "trace"
+	exit      harm = "exit"
+	chain     harm = "chain"
+	gap       harm = "gap"
+	wrong     harm = "wrong"
+	overwrite harm = "overwrite"
 )
 
-// theFleet stands in a finding in place of a client.
-const theFleet = "fleet"
+// These stand in a finding in place of a client.
+const (
+	theFleet   = "fleet"
+	theArchive = "archive"
+)
 
 const (
 	// expiryLag is how long a healthy server may take to find an expired key, at the default hz.
@@ -68,11 +74,14 @@ func findingNames() (names []string) {
 		add(client, lost, doubled, failed, paused)
 	}
 	add(theFleet, notWhole, outage, trace, exit, chain)
+	add(theArchive, outage, gap, wrong, overwrite)
 	return names
 }
 
 // isFinal reports whether no stall of this machine can explain the finding.
-func (f finding) isFinal() bool { return slices.Contains([]harm{lost, doubled, trace, exit}, f.harm) }
+func (f finding) isFinal() bool {
+	return slices.Contains([]harm{lost, doubled, trace, exit, gap, wrong, overwrite}, f.harm)
+}
 
 func (r result) stalled() bool { return r.Stall > lab.StallMax }
 
@@ -105,6 +114,18 @@ func (j judge) broken(c cell, r result) (found []finding) {
 	add(exit, r.Exits...)
 	if r.Failovers > 1 {
 		add(chain, fmt.Sprint(r.Failovers, " failovers"))
+	}
+	if r.Restores.Outage != "" {
+		found = append(found, finding{theArchive, outage, r.Restores.Outage})
+	}
+	if len(r.Restores.Refused) > 0 && !r.Restores.AllRestarted {
+		found = append(found, finding{theArchive, gap, r.Restores.Refused[0]})
+	}
+	if len(r.Restores.Overwritten) > 0 {
+		found = append(found, finding{theArchive, overwrite, r.Restores.Overwritten[0]})
+	}
+	if len(r.Restores.Wrong) > 0 {
+		found = append(found, finding{theArchive, wrong, r.Restores.Wrong[0]})
 	}
 	return found
 }

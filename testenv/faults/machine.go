@@ -11,10 +11,13 @@ type machine struct {
 	*lab.Host
 	disk                    *lab.Disk
 	server, sentinel, front *lab.Service
+	// archiver is nil without -archive.
+	archiver *lab.Service
 }
 
 func (m *machine) services() []*lab.Service {
-	return slices.DeleteFunc([]*lab.Service{m.server, m.sentinel, m.front}, func(s *lab.Service) bool { return s == nil })
+	all := []*lab.Service{m.server, m.sentinel, m.front, m.archiver}
+	return slices.DeleteFunc(all, func(s *lab.Service) bool { return s == nil })
 }
 
 func (m *machine) start() error { return lab.Each(m.services(), (*lab.Service).Start) }
@@ -25,8 +28,8 @@ func (m *machine) kill() {
 	}
 }
 
-// supervise restarts a sentinel or front port that has ended by itself. A server stays away until the fault is over,
-// so that its return cannot be what restores service.
+// supervise restarts any service but a server that has ended by itself. A server stays away until the fault is
+// over, so that its return cannot be what restores service.
 func (m *machine) supervise() error {
 	return lab.Each(m.services(), func(s *lab.Service) error {
 		if s == m.server || !s.Wanted() {

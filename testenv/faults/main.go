@@ -37,7 +37,7 @@ type options struct {
 	share             part.Part
 	parallel          int
 	list, resume      bool
-	full              bool
+	full, archive     bool
 }
 
 func main() {
@@ -53,6 +53,7 @@ func main() {
 	flag.BoolVar(&o.list, "list", false, "print the cells, and run nothing")
 	flag.BoolVar(&o.resume, "resume", false, "take the results of -bin from the cache too, if it has not changed")
 	flag.BoolVar(&o.full, "full", false, "fill maxmemory first, which takes 1.5 GB for each fleet")
+	flag.BoolVar(&o.archive, "archive", false, "archive our fleets, and restore random seconds of each trial")
 	logging.Disable()
 	debug.SetGCPercent(400)
 	os.Exit(lab.Main("faults", func(ctx context.Context) error { return run(ctx, o) }))
@@ -121,6 +122,7 @@ func newExaminer(ctx context.Context, o options) (examiner, error) {
 		if o.full {
 			s.isFull, s.server = true, s.server+ballastLines
 		}
+		s.isArchived = o.archive && given.name == ours
 		results, err := newRunner(s, o, given.sites)
 		if err != nil {
 			return e, err

@@ -37,9 +37,13 @@ func (v verdict) summary(subject string) string {
 	if r.NotWhole != "" {
 		whole = "not whole"
 	}
-	return fmt.Sprintf("pause %.2f s (%s), %d errors, %d lost, %d doubled; %d failovers; %s; noticed by %s",
+	text := fmt.Sprintf("pause %.2f s (%s), %d errors, %d lost, %d doubled; %d failovers; %s; noticed by %s",
 		sum.Pause.Seconds(), sum.Client, len(sum.Errors), sum.Lost, sum.Doubled, r.Failovers, whole,
 		cmp.Or(strings.Join(r.Noticed, " and "), "nothing"))
+	if got := r.Restores; got.Tried > 0 {
+		text += fmt.Sprintf("; of %d archived seconds %d in a gap, %d wrong", got.Tried, len(got.Refused), len(got.Wrong))
+	}
+	return text
 }
 
 // reasons says why the cell fails.

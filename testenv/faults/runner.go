@@ -15,7 +15,8 @@ import (
 var trialSources = []string{
 	"testenv/lab/*.go", "testenv/traffic/*.go", "testenv/faults/checks.go", "testenv/faults/clients.go",
 	"testenv/faults/machine.go", "testenv/faults/site.go", "testenv/faults/start.go", "testenv/faults/strikes.go",
-	"testenv/faults/table.go", "testenv/faults/trial.go", "testenv/faults/ballast.go",
+	"testenv/faults/table.go", "testenv/faults/trial.go", "testenv/faults/ballast.go", "testenv/faults/archive.go",
+	"testenv/faults/journal.go",
 }
 
 // runner tries one subject, and caches the results for as long as its programs, its settings and the trials stay the
@@ -38,6 +39,9 @@ func newRunner(s subject, o options, sites chan struct{}) (*runner, error) {
 	}
 	fmt.Fprintf(os.Stdout, "%s: %s", s.name, version)
 	files := []string{s.program("server"), s.program("sentinel")}
+	if s.isArchived {
+		files = append(files, s.program("archive"))
+	}
 	for _, glob := range trialSources {
 		matches, _ := filepath.Glob(glob) // The patterns are well formed.
 		if len(matches) == 0 {

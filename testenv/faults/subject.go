@@ -23,6 +23,8 @@ type subject struct {
 	frontOptions     []string
 	// isFull is set if ballast fills maxmemory.
 	isFull bool
+	// isArchived is set if valkey-archive follows the fleet.
+	isArchived bool
 }
 
 // newSubject gives our programs the shipped files with exactly once, and the last release the lines of those that it

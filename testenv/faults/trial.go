@@ -42,6 +42,8 @@ type result struct {
 	Failovers int
 	// Stall is the longest time for which this machine has held the trial up.
 	Stall time.Duration
+	// Restores is zero without -archive.
+	Restores restores
 }
 
 // try runs a cell on a new site in the folder dir. An error means that the cell could not be tried.
@@ -61,6 +63,12 @@ func try(ctx context.Context, c cell, on subject, dir string) (r result, err err
 	}
 	stopWatchdog := lab.WatchForStalls()
 	defer func() { r.Stall = stopWatchdog() }()
+	var archived *archive
+	if on.isArchived {
+		if archived, err = s.startArchive(ctx); err != nil {
+			return r, err
+		}
+	}
 	err = errors.Join(testenv.Pause(ctx, warmUp), s.awaitCalm(ctx), s.arrange(),
 		lab.Each(s.fleet, func(m *machine) error { return m.disk.Sync() }))
 	if err != nil {
@@ -75,8 +83,12 @@ func try(ctx context.Context, c cell, on subject, dir string) (r result, err err
 		r.Outage = err.Error()
 	}
 	r.Failovers = s.promotions() - arranged
+	if on.isArchived {
+		clients.Stop()
+		r.Restores, err = archived.examine(ctx)
+	}
 	r.Traces, r.Exits = s.casualties()
-	return r, nil
+	return r, err
 }
 
 // suffer strikes the site, repairs it, and waits for it to be whole.

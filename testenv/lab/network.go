@@ -131,5 +131,14 @@ func (h *Host) Dialer() testenv.Dialer {
 	}
 }
 
+// Listen lets this program serve one of the host's ports.
+func (h *Host) Listen(port int) (l net.Listener, err error) {
+	err = within(h.namespace.Load(), func() error {
+		l, err = net.Listen("tcp", h.Addr(port))
+		return err
+	})
+	return l, err
+}
+
 // Addr returns the address of one of the host's ports.
 func (h *Host) Addr(port int) string { return fmt.Sprint(h.IP, ":", port) }
