@@ -31,6 +31,9 @@ type options struct {
 	primaries              int
 	clusterPort            int
 	keys, sessions, writes int
+
+	megabytes, rate, segments int
+	outage                    time.Duration
 }
 
 func main() {
@@ -47,6 +50,10 @@ func main() {
 	flag.IntVar(&o.keys, "keys", 1_000_000, "how many keys undo has")
 	flag.IntVar(&o.sessions, "sessions", 10, "the percentage of those that it restores")
 	flag.IntVar(&o.writes, "writes", 50, "the writes between its AOF's last rewrite and the accident, per 100 keys")
+	flag.IntVar(&o.megabytes, "megabytes", 200, "the data of an archived fleet")
+	flag.IntVar(&o.rate, "rate", 5, "its writes, in MB/s")
+	flag.IntVar(&o.segments, "segments", 3600, "the seconds of those that archive-restore replays")
+	flag.DurationVar(&o.outage, "outage", 5*time.Minute, "how long archive-outage lacks S3")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
@@ -81,6 +88,11 @@ var extras = withFrontRows(measurements{
 	"migrate":          onCluster("migrate", clusterNodes, "save \"\"\n", clusterMigrate),
 	"cluster-idle":     onCluster("cluster-idle", idleClusterNodes, "", clusterIdle),
 	"shard-crash":      shardCrash, "shard-silent": shardSilent, "shard-move": shardMove, "shard-rate": shardRate,
+	"archive-disaster": withArchive("archive-disaster", (*archiveSite).disasters),
+	"archive-outage":   withArchive("archive-outage", (*archiveSite).outageOfS3),
+	"archive-cpu":      withArchive("archive-cpu", (*archiveSite).cost),
+	"archive-memory":   withArchive("archive-memory", (*archiveSite).memory),
+	"archive-restore":  withArchive("archive-restore", (*archiveSite).restores),
 })
 
 // strictPrefix marks the kinds that run in strict mode, which only our programs have.
@@ -216,7 +228,7 @@ func median(values []float64) float64 {
 
 // worst returns the worst of the sorted values v: the largest, or the smallest for a rate.
 func worst(row string, v []float64) float64 {
-	if strings.Contains(row, "requests/s") {
+	if strings.Contains(row, "requests/s") || strings.Contains(row, "MB/s") {
 		return v[0]
 	}
 	return v[len(v)-1]
