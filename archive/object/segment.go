@@ -76,6 +76,9 @@ var (
 
 // ReadSegment appends to commands what the content of the named segment has between two offsets.
 func ReadSegment(commands []byte, content *bufio.Reader, name string, from, to int64) ([]byte, error) {
+	// Growing run by run costs more than unpacking. The offsets come from a name, and so are only a hint.
+	const hintBytesMax = 16 << 20
+	commands = slices.Grow(commands, int(min(max(to-from, 0), hintBytesMax)))
 	for {
 		length, err := binary.ReadVarint(content)
 		if err != nil || length < 0 || length > runBytesMax {
