@@ -26,7 +26,8 @@ var ErrKey = errors.New("it is encrypted, so give its secret key with --identity
 var (
 	encoders = sync.Pool{New: func() any {
 		e, _ := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1),
-			zstd.WithWindowSize(windowBytes), zstd.WithZeroFrames(true))
+			zstd.WithWindowSize(windowBytes), zstd.WithZeroFrames(true),
+			zstd.WithAllLitEntropyCompression(true)) // Without it, a dump of tokens or hashes does not shrink.
 		return e
 	}}
 	decoders = sync.Pool{New: func() any {
