@@ -29,13 +29,23 @@ func newTransport(authoritiesFile string) (http.RoundTripper, error) {
 	}
 	return watchdog{&http.Transport{
 		Proxy:               http.ProxyFromEnvironment,
-		DialContext:         (&net.Dialer{Timeout: silenceMax}).DialContext,
+		DialContext:         dial,
 		TLSClientConfig:     config,
 		TLSHandshakeTimeout: silenceMax,
 		MaxIdleConnsPerHost: idleConnectionsMax,
 		IdleConnTimeout:     idleTimeMax,
 		DisableCompression:  true,
 	}}, nil
+}
+
+// dial returns a connection that drops its unsent bytes when it is closed. The kernel would otherwise deliver an
+// abandoned request once the network is back, beside its repetition.
+func dial(ctx context.Context, network, address string) (net.Conn, error) {
+	conn, err := (&net.Dialer{Timeout: silenceMax}).DialContext(ctx, network, address)
+	if tcp, ok := conn.(*net.TCPConn); ok {
+		_ = tcp.SetLinger(0) // The request fails if this does.
+	}
+	return conn, err
 }
 
 // watchdog ends requests that make no progress. One that does may take any time.
