@@ -86,8 +86,8 @@ func isWorthJoining(earlier, later Log, budget int64) bool {
 	writes, joined := earlier.Writes+later.Writes, int64(max(earlier.Increments+later.Increments, 1))
 	increment := writes / joined
 	following := max(budget/(later.Base+increment)-1, 0)
-	bases := 1 + (following+joined-1)/joined
-	return writes+following*increment+bases*later.Base <= budget
+	laterBases := (following + joined - 1) / joined
+	return earlier.Base+writes+following*increment+laterBases*later.Base <= budget
 }
 
 // SparingRestored keeps the logs that restores have replaced out of joins. Nothing tells how much more a full disk will

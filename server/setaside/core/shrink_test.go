@@ -21,6 +21,7 @@ func TestShrink(t *testing.T) {
 		"one base is enough":        {[]Log{first, next, next, next}, 18, Plan{Join: []int{1, 2, 3}}},
 		"as many writes as data":    {[]Log{long, long, long}, 50, Plan{Join: []int{1}}},
 		"a join would cost history": {[]Log{long, long, long}, 40, Plan{Drop: []int{0}}},
+		"a small first base":        {[]Log{{Base: 1, Writes: 2, Increments: 1}, next}, 5, Plan{Join: []int{1}}},
 		"bases are not enough":      {[]Log{first, next, next}, 15, Plan{[]int{0}, []int{2}}},
 		"a break needs its base":    {[]Log{first, first}, 23, Plan{Drop: []int{0}}},
 		"small bases stay":          {[]Log{busy, busy, busy}, 151, Plan{Drop: []int{0}}},
