@@ -35,7 +35,7 @@ func newScanner(from io.Reader, offset int64) *scanner {
 	return &scanner{in: bufio.NewReaderSize(from, scanBytes), offset: offset}
 }
 
-// next begins a command, and returns its name. The caller goes on with pass.
+// next begins a command, and returns its name. The caller must then call pass.
 func (s *scanner) next() (name []byte, err error) {
 	s.head = s.head[:0]
 	words, err := s.count('*', s.addToHead)

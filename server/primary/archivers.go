@@ -69,7 +69,7 @@ func (as *Archivers) stamp(archives []repl.Archive) {
 	as.stampEnd = h.Offset()
 }
 
-// synchronize answers an archiver's PSYNC. If the stream cannot resume, it begins anew with a stamp at its end.
+// synchronize answers an archiver's PSYNC. If the stream cannot resume, it starts at the current offset.
 func (as *Archivers) synchronize(cl *session.Client, conn *netloop.Conn, y engine.Sync) error {
 	p, who := as.p, cl.Replica.Archiver
 	h := p.history

@@ -24,7 +24,7 @@ func (r *renames) Set(text string) error {
 	return nil
 }
 
-// String returns the flag's default, of which there is none.
+// String is empty, since the flag has no default.
 func (*renames) String() string { return "" }
 
 // unknownMax is how many unknown commands a warning names.
