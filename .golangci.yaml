@@ -3,8 +3,8 @@
 version: "2"
 
 run:
-  # The last two are the Makefile's, so that lint shares the build cache. `make lint` checks image in a second run.
-  build-tags: [compat, dist, e2e, netgo, osusergo]
+  # From netgo on these are the Makefile's, so that lint shares the build cache. `make lint` checks image in a second run.
+  build-tags: [compat, dist, e2e, netgo, osusergo, nethttpomithttp2, urfave_cli_no_docs, urfave_cli_no_suggest]
 
 linters:
   default: none

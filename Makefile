@@ -5,8 +5,11 @@ SHELL := bash
 
 # Programs, tests and tools are compiled alike, so that they share the build cache. The linker drops debug
 # information from all of them, and a compiler that does not produce it is a sixth faster.
-# The tags keep the C library out of net and os/user, so that the build with cgo shares the cache, too.
-TAGS               := netgo,osusergo
+# The first two tags keep the C library out of net and os/user, so that the build with cgo shares the cache, too. The
+# others leave out HTTP/2, and urfave/cli's manuals and suggestions, which nothing uses.
+TAGS               := netgo,osusergo,nethttpomithttp2,urfave_cli_no_docs,urfave_cli_no_suggest
+# Tests and scripts that build with a further tag need these too, since -tags replaces the list.
+export VALKEY_TAGS := $(TAGS)
 export GOFLAGS     := $(shell go env GOFLAGS 2>/dev/null) -trimpath -gcflags=all=-dwarf=false -tags=$(TAGS)
 export CGO_ENABLED := 0
 

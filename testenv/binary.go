@@ -54,7 +54,7 @@ func BuildProgram(dir, name string) error {
 	// PGO would recompile every package. Without PGO, the packages are already cached from the build of the test.
 	cmd.Args = append(cmd.Args, "-pgo=off", fmt.Sprintf("-race=%t", raceEnabled))
 	if invariant.Enabled {
-		cmd.Args = append(cmd.Args, "-tags", "netgo,osusergo,invariants")
+		cmd.Args = append(cmd.Args, "-tags", "invariants,"+os.Getenv("VALKEY_TAGS"))
 	}
 	cmd.Args = append(cmd.Args, "./cmd/"+name)
 	if out, err := cmd.CombinedOutput(); err != nil {

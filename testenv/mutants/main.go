@@ -187,7 +187,8 @@ func (m *mutant) try() error {
 	}
 	test := exec.Command("go", append([]string{"test", "-count=1", "-vet=off", "-failfast"}, m.test...)...)
 	if i := slices.Index(test.Args, "-tags"); i >= 0 {
-		test.Args[i+1] += ",netgo,osusergo" // Without the Makefile's tags, all that imports net is compiled again.
+		// Without the Makefile's tags, all that imports net is compiled again.
+		test.Args[i+1] += "," + os.Getenv("VALKEY_TAGS")
 	}
 	// Pass the overlay in the environment, so that the programs which a test builds have the fault too.
 	test.Env = append(os.Environ(), "GOFLAGS="+strings.TrimSpace(string(flags))+" -pgo=off -overlay="+overlay)
