@@ -69,6 +69,7 @@ linters:
             - golang.org/x/text # Unicode's case folding
             - google.golang.org/protobuf # the form of raft's messages
             - gopkg.in/yaml.v3 # reads the chart's values in a test
+            - gotest.tools/gotestsum # collects the results of go test
           deny:
             - pkg: log$
               desc: a logger is passed in (zerolog)
@@ -113,6 +114,7 @@ linters:
             - {pkg: github.com/redis/go-redis, desc: it plays a client in tests and demos}
             - {pkg: github.com/valkey-io/valkey-go, desc: it plays a client in tests and demos}
             - {pkg: go.uber.org/goleak, desc: it serves tests}
+            - {pkg: gotest.tools/gotestsum, desc: it serves tests}
     errcheck:
       exclude-functions: # a close after which nothing is promised
         - (net.Conn).Close

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"gotest.tools/gotestsum/testjson"
+
 	"valkey/testenv"
 )
 
@@ -50,6 +52,8 @@ type failure struct {
 	test string
 	// output includes the output of the failed subtests.
 	output string
+	// failed names the test, and those subtests.
+	failed []testjson.TestName
 }
 
 func (f failure) String() string {
@@ -71,21 +75,22 @@ func (f failure) whyFinal() string {
 
 // repeat runs each failed test of a report once more, alone. It returns nil if all of them pass.
 func (t *tier) repeat(first *report) error {
-	if len(first.failures) == 0 {
+	failures := first.failures()
+	if len(failures) == 0 {
 		return errors.New("no test is named as the cause")
 	}
-	for _, f := range first.failures {
+	for _, f := range failures {
 		if why := f.whyFinal(); why != "" {
 			return fmt.Errorf("%v is not repeated, because %s", f, why)
 		}
 	}
-	for _, f := range first.failures {
+	for _, f := range failures {
 		fmt.Fprintf(t.out, "repeating %v alone\n", f)
 		again, err := t.goTest("-count=1", "-run", "^"+regexp.QuoteMeta(f.test)+"$", f.pkg)
 		if err != nil {
 			return fmt.Errorf("%v has failed twice", f)
 		}
-		if !again.passedAll(first.failedTests(f)) {
+		if !again.passedAll(f) {
 			return fmt.Errorf("%v skipped in its repeat what had failed", f)
 		}
 		fmt.Fprintf(t.out, "!!! FLAKY %v: it failed as shown above, and passed alone\n", f)

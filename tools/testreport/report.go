@@ -1,156 +1,89 @@
 package main
 
 import (
-	"bufio"
-	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"maps"
 	"regexp"
 	"slices"
 	"strings"
+
+	"gotest.tools/gotestsum/testjson"
 )
 
-// event is a line of `go test -json`.
-type event struct {
-	Action, Package, Test, Output string
-}
-
-// report collects the results of one `go test` run from its events.
+// report has the results of one `go test` run, as gotestsum has collected them.
 type report struct {
+	*testjson.Execution
 	out io.Writer
-	// pending is the output of running tests, by package and test. The empty name is the package itself.
-	pending map[string]map[string][]string
-	skips   []skip
-	// passed and failed include subtests.
-	passed, failed []testName
-	failures       []failure
 }
 
-// testName names a test or a subtest of a package.
-type testName struct {
-	pkg, test string
+// printer shows each package's verdict as it comes, and the output of whatever fails.
+type printer struct{ out io.Writer }
+
+func (p printer) Event(e testjson.TestEvent, run *testjson.Execution) error {
+	switch {
+	case e.Action == testjson.ActionBuild, e.PackageEvent() && strings.HasPrefix(e.Output, "ok "):
+		fmt.Fprint(p.out, e.Output)
+	case e.Action == testjson.ActionFail && e.PackageEvent():
+		fmt.Fprint(p.out, outputOf(run, testjson.TestCase{Package: e.Package}))
+	case e.Action == testjson.ActionFail:
+		fmt.Fprint(p.out, outputOf(run, run.Package(e.Package).LastFailedByName(e.Test)))
+	}
+	return nil
 }
 
-func newReport(out io.Writer) *report {
-	return &report{out: out, pending: map[string]map[string][]string{}}
+// Err gets the lines that are not events.
+func (p printer) Err(line string) error {
+	fmt.Fprintln(p.out, line)
+	return nil
 }
 
-// read consumes events until the input ends. A line that is not an event is printed as it is.
-func (r *report) read(events io.Reader) error {
-	in := bufio.NewReader(events)
-	for {
-		line, err := in.ReadBytes('\n')
-		var e event
-		if json.Unmarshal(line, &e) == nil {
-			r.handle(e)
-		} else {
-			fmt.Fprintf(r.out, "%s", line)
+// readReport consumes the events of `go test -json` until they end.
+func readReport(events io.Reader, out io.Writer) (*report, error) {
+	config := testjson.ScanConfig{Stdout: events, Handler: printer{out}, IgnoreNonJSONOutputLines: true}
+	run, err := testjson.ScanTestOutput(config)
+	return &report{run, out}, err
+}
+
+// outputOf returns what a test has logged. Without a test's name, that is its package's output.
+func outputOf(run *testjson.Execution, test testjson.TestCase) string {
+	isFraming := func(line string) bool { return strings.HasPrefix(line, "=== ") }
+	return strings.Join(slices.DeleteFunc(slices.Clone(run.OutputLines(test)), isFraming), "")
+}
+
+// failures returns the failed top-level tests. A failed package is one too, unless all its tests finished and the
+// failed ones explain the verdict.
+func (r *report) failures() (all []failure) {
+	for _, pkg := range r.Packages() {
+		if r.Package(pkg).Result() != testjson.ActionFail {
+			continue
 		}
-		if errors.Is(err, io.EOF) {
-			return nil
+		byTest := map[string]failure{}
+		for _, test := range r.Package(pkg).Failed {
+			top, _ := test.Test.Split()
+			f := byTest[top]
+			byTest[top] = failure{pkg, top, f.output + outputOf(r.Execution, test), append(f.failed, test.Test)}
 		}
-		if err != nil {
-			return err
+		own := r.OutputLines(testjson.TestCase{Package: pkg})
+		whole := failure{pkg: pkg, output: strings.Join(own, "")}
+		for _, top := range slices.Sorted(maps.Keys(byTest)) {
+			all = append(all, byTest[top])
+		}
+		if len(byTest) == 0 || !slices.Contains(own, "FAIL\n") || faultIn(whole.output) != "" {
+			all = append(all, whole)
 		}
 	}
+	return all
 }
 
-func (r *report) handle(e event) {
-	switch e.Action {
-	case "build-output":
-		fmt.Fprint(r.out, e.Output)
-	case "output":
-		if r.pending[e.Package] == nil {
-			r.pending[e.Package] = map[string][]string{}
-		}
-		if !strings.HasPrefix(e.Output, "=== ") {
-			r.pending[e.Package][e.Test] = append(r.pending[e.Package][e.Test], e.Output)
-		}
-	case "pass", "fail", "skip":
-		if e.Test == "" {
-			r.endPackage(e)
-		} else {
-			r.endTest(e)
+// passedAll reports whether each test that had failed has passed now, rather than skipped or not run.
+func (r *report) passedAll(f failure) bool {
+	for _, name := range f.failed {
+		if !slices.ContainsFunc(r.Package(f.pkg).Passed, func(test testjson.TestCase) bool { return test.Test == name }) {
+			return false
 		}
 	}
-}
-
-func (r *report) endTest(e event) {
-	output := r.pending[e.Package][e.Test]
-	delete(r.pending[e.Package], e.Test)
-	switch e.Action {
-	case "pass":
-		r.passed = append(r.passed, testName{e.Package, e.Test})
-	case "fail":
-		r.failed = append(r.failed, testName{e.Package, e.Test})
-		r.fail(e.Package, topLevel(e.Test), strings.Join(output, ""))
-	case "skip":
-		r.skips = append(r.skips, skip{strings.TrimPrefix(e.Package, module), e.Test, lastMessage(output)})
-	}
-}
-
-// endPackage prints a package's verdict. After a panic or a timeout some tests never end, and their output has the
-// cause.
-func (r *report) endPackage(e event) {
-	tests := r.pending[e.Package]
-	delete(r.pending, e.Package)
-	switch own := tests[""]; {
-	case e.Action == "fail":
-		var output strings.Builder
-		for _, name := range slices.Backward(slices.Sorted(maps.Keys(tests))) {
-			output.WriteString(strings.Join(tests[name], ""))
-		}
-		r.failPackage(e.Package, output.String(), tests)
-	case e.Action == "pass" && len(own) > 0:
-		fmt.Fprint(r.out, own[len(own)-1])
-	}
-}
-
-// failPackage prints the output of a failed package. The package itself is recorded as a failure, unless all its tests
-// finished and the failed ones explain the verdict.
-func (r *report) failPackage(pkg, output string, unfinished map[string][]string) {
-	own := unfinished[""]
-	ranToEnd := len(unfinished) == 1 && slices.Contains(own, "FAIL\n")
-	explained := slices.ContainsFunc(r.failures, func(f failure) bool { return f.pkg == pkg })
-	if ranToEnd && explained && faultIn(output) == "" {
-		fmt.Fprint(r.out, output)
-		return
-	}
-	r.fail(pkg, "", output)
-}
-
-// fail prints the output of a failure, and records it under the top-level test, or under the package if test is "".
-func (r *report) fail(pkg, test, output string) {
-	fmt.Fprint(r.out, output)
-	for i, f := range r.failures {
-		if f.pkg == pkg && f.test == test {
-			r.failures[i].output += output
-			return
-		}
-	}
-	r.failures = append(r.failures, failure{pkg, test, output})
-}
-
-// failedTests returns the test of a failure, and those of its subtests that failed.
-func (r *report) failedTests(f failure) (names []testName) {
-	for _, name := range r.failed {
-		if name.pkg == f.pkg && topLevel(name.test) == f.test {
-			names = append(names, name)
-		}
-	}
-	return names
-}
-
-// passedAll reports whether each of the tests has passed, rather than skipped or not run.
-func (r *report) passedAll(names []testName) bool {
-	return !slices.ContainsFunc(names, func(name testName) bool { return !slices.Contains(r.passed, name) })
-}
-
-func topLevel(test string) string {
-	name, _, _ := strings.Cut(test, "/")
-	return name
+	return true
 }
 
 var loggedLine = regexp.MustCompile(`^\s+\S+\.go:\d+: (.*)`)
@@ -169,7 +102,9 @@ func lastMessage(output []string) string {
 // are not listed.
 func (r *report) summarize(listed allowances) (unlisted int) {
 	groups := map[string][]string{}
-	for _, s := range r.skips {
+	skipped := r.Skipped()
+	for _, test := range skipped {
+		s := skip{strings.TrimPrefix(test.Package, module), test.Test.Name(), lastMessage(r.OutputLines(test))}
 		mark := "SKIPPED"
 		if !listed.allow(s) {
 			mark = "SKIPPED, NOT LISTED"
@@ -181,7 +116,12 @@ func (r *report) summarize(listed allowances) (unlisted int) {
 	for _, heading := range slices.Sorted(maps.Keys(groups)) {
 		fmt.Fprintf(r.out, "%s (%s)\n", heading, abridge(groups[heading]))
 	}
-	fmt.Fprintf(r.out, "%d passed, %d failed, %d skipped\n", len(r.passed), len(r.failed), len(r.skips))
+	passed, failed := 0, 0
+	for _, pkg := range r.Packages() {
+		passed += len(r.Package(pkg).Passed)
+		failed += len(r.Package(pkg).Failed)
+	}
+	fmt.Fprintf(r.out, "%d passed, %d failed, %d skipped\n", passed, failed, len(skipped))
 	return unlisted
 }
 

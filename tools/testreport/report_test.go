@@ -6,6 +6,11 @@ import (
 	"testing"
 )
 
+// event is a line of `go test -json`.
+type event struct {
+	Action, Package, Test, Output string
+}
+
 func reportOf(t *testing.T, list string, events ...event) (printed string, unlisted int) {
 	t.Helper()
 	var in, out strings.Builder
@@ -18,8 +23,8 @@ func reportOf(t *testing.T, list string, events ...event) (printed string, unlis
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := newReport(&out)
-	if err := r.read(strings.NewReader(in.String())); err != nil {
+	r, err := readReport(strings.NewReader(in.String()), &out)
+	if err != nil {
 		t.Fatal(err)
 	}
 	unlisted = r.summarize(listed)
@@ -60,7 +65,7 @@ func TestOnlyFailuresShowTheirOutput(t *testing.T) {
 		event{"output", "c", "TestHung", "panic: test timed out\n"},
 		event{"output", "c", "", "FAIL c\n"},
 		event{"fail", "c", "", ""})
-	const want = "b.go:1: undefined: x\nok a\ngot 1\npanic: test timed out\nFAIL c\n1 passed, 1 failed, 0 skipped\n"
+	const want = "b.go:1: undefined: x\nok a\ngot 1\npanic: test timed out\nFAIL c\n1 passed, 2 failed, 0 skipped\n"
 	if got != want {
 		t.Errorf("got:\n%s\nwant:\n%s", got, want)
 	}
