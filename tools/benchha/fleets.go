@@ -5,6 +5,7 @@ import (
 	"encoding/csv"
 	"errors"
 	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -47,72 +48,96 @@ var fleetLoads = []fleetLoad{
 	{"GET of 100 KB", "-c 10 -r 50", getCommand},
 }
 
-// entrances holds the options by which valkey-benchmark reaches our fleet, and theirs.
-type entrances [2][]string
+// A route leads valkey-benchmark to a fleet's primary.
+type route int
 
-// access prepares the entrances of two fleets that have yet to start.
-type access func(r *rig, ours, theirs *ha.Fleet) (entrances, error)
+const (
+	ourPort     route = iota // the TCP port of our front port
+	ourSocket                // its Unix socket
+	theirProxy               // an HAProxy before their primary
+	theirServer              // their primary itself, as clients that ask the sentinels reach it
+	routes
+)
 
-// throughProxies leads to the TCP port of our front port, and to an HAProxy before their primary.
-func throughProxies(r *rig, ours, theirs *ha.Fleet) (entrances, error) {
-	proxy := r.newProcess()
-	r.server = newProcess(theirs.Servers[0].Port())
-	err := r.startProxy(proxy, haproxyConfig, "haproxy", "-db", "-f")
-	return entrances{{"-p", strconv.Itoa(ours.Front.Port())}, {"-p", strconv.Itoa(proxy.Port())}}, err
-}
+// entrances holds the options of valkey-benchmark for each route.
+type entrances [routes][]string
 
-// throughSocket leads to the Unix socket of our front port, and straight to their primary.
-func throughSocket(r *rig, ours, theirs *ha.Fleet) (entrances, error) {
-	socket := filepath.Join(r.dir, "front.sock")
-	ours.Options.FrontArguments = []string{"--unixsocket", socket}
-	return entrances{{"-s", socket}, {"-p", strconv.Itoa(theirs.Servers[0].Port())}}, nil
-}
+// rates holds the median requests a second of one load on each route.
+type rates [routes]float64
 
-// compareFleets prints a table of rates: of our fleet with the settings for exactly once, and of an asynchronous fleet
-// of -theirs.
-func (by access) compareFleets(ctx context.Context, r *rig) error {
+// fleetRuns is the number of times that new fleets are measured. Runs differ more than the rounds within one.
+const fleetRuns = 3
+
+// compareFleets prints a table of rates for each appendfsync: of our fleet with the settings for exactly once, and of
+// an asynchronous fleet of -theirs.
+func compareFleets(ctx context.Context, r *rig) error {
 	if r.theirs == "" {
 		fmt.Printf("%-20s SKIPPED: it needs -theirs\n", r.title)
 		return nil
 	}
-	everysec, err := r.fleetRates(ctx, by, "everysec")
-	if err != nil {
-		return err
-	}
-	always, err := r.fleetRates(ctx, by, "always")
-	if err != nil {
-		return err
-	}
-	fmt.Printf("%s:\n\n", r.title)
-	fmt.Print("| work | requests/s | ÷ Valkey's fleet | with `appendfsync always` | ÷ Valkey's fleet |\n",
-		"|---|--:|--:|--:|--:|\n")
-	for i, l := range fleetLoads {
-		fmt.Printf("| %s | %s | %s |\n", l.name, everysec[i], always[i])
+	for _, fsync := range []string{"everysec", "always"} {
+		byLoad := make([][]rates, len(fleetLoads))
+		for range fleetRuns {
+			run, err := r.fleetRates(ctx, fsync)
+			if err != nil {
+				return err
+			}
+			for i, measured := range run {
+				byLoad[i] = append(byLoad[i], measured)
+			}
+		}
+		fmt.Printf("%s, with appendfsync %s:\n\n", r.title, fsync)
+		fmt.Println("| work | 1,000 requests/s | ÷ Valkey behind HAProxy | ÷ Valkey without a proxy | the same over the Unix socket |")
+		fmt.Println("|---|--:|--:|--:|--:|")
+		for i, l := range fleetLoads {
+			fmt.Println(fleetRow(l.name, byLoad[i]))
+		}
+		fmt.Println()
 	}
 	return nil
 }
 
-// rates holds the median requests a second of both fleets.
-type rates struct{ ours, theirs float64 }
-
-func (r rates) String() string { return fmt.Sprintf("%.0f | %.2f", r.ours, r.ours/r.theirs) }
+// fleetRow gives the range of each figure over the runs. The two sides of a ratio are from the same run.
+func fleetRow(name string, runs []rates) string {
+	spread := func(digits int, figure func(rates) float64) string {
+		var values []float64
+		for _, run := range runs {
+			values = append(values, figure(run))
+		}
+		return fmt.Sprintf("%.*f–%.*f", digits, slices.Min(values), digits, slices.Max(values))
+	}
+	ratio := func(ours, theirs route) string {
+		return spread(2, func(r rates) float64 { return r[ours] / r[theirs] })
+	}
+	thousands := spread(1, func(r rates) float64 { return r[ourPort] / 1000 })
+	return fmt.Sprintf("| %s | %s | %s | %s | %s |", name, thousands,
+		ratio(ourPort, theirProxy), ratio(ourPort, theirServer), ratio(ourSocket, theirServer))
+}
 
 // fleetRates starts both fleets with the given appendfsync, and measures each of fleetLoads.
-func (r *rig) fleetRates(ctx context.Context, by access, fsync string) (all []rates, err error) {
+func (r *rig) fleetRates(ctx context.Context, fsync string) (all []rates, err error) {
 	const downAfter = 5 * time.Second // as in the role and the chart
+	dir, err := os.MkdirTemp(r.dir, fsync)
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(dir) //nolint:errcheck // the rig's folder goes in the end
+	socket := filepath.Join(dir, "front.sock")
 	lines := "save \"\"\nappendonly yes\nappendfsync " + fsync + "\n"
-	ours, err := ha.Create(filepath.Join(r.dir, "ours-"+fsync), ha.Options{
+	ours, err := ha.Create(filepath.Join(dir, "ours"), ha.Options{
 		Servers: r.ours, Sentinels: r.ours, DownAfter: downAfter, Strict: true, Shipped: true,
 		Lines: configs.ExactlyOnceServer + lines, SentinelLines: configs.ExactlyOnceSentinel,
+		FrontArguments: []string{"--unixsocket", socket},
 	})
-	theirs, theirErr := ha.Create(filepath.Join(r.dir, "theirs-"+fsync), ha.Options{
+	theirs, theirErr := ha.Create(filepath.Join(dir, "theirs"), ha.Options{
 		Servers: r.theirs, Sentinels: r.theirs, DownAfter: downAfter, Lines: lines,
 	})
 	if err = errors.Join(err, theirErr); err != nil {
 		return nil, err
 	}
-	to, err := by(r, ours, theirs)
-	if err != nil {
+	proxy := r.newProcess()
+	r.server = newProcess(theirs.Servers[0].Port())
+	if err := r.startProxy(proxy, haproxyConfig, "haproxy", "-db", "-f"); err != nil {
 		return nil, err
 	}
 	for _, f := range []*ha.Fleet{ours, theirs} {
@@ -124,6 +149,12 @@ func (r *rig) fleetRates(ctx context.Context, by access, fsync string) (all []ra
 			return nil, err
 		}
 	}
+	to := entrances{
+		ourPort:     {"-p", strconv.Itoa(ours.Front.Port())},
+		ourSocket:   {"-s", socket},
+		theirProxy:  {"-p", proxy.port},
+		theirServer: {"-p", r.server.port},
+	}
 	for _, l := range fleetLoads {
 		measured, err := l.measure(ctx, r, to)
 		if err != nil {
@@ -134,22 +165,27 @@ func (r *rig) fleetRates(ctx context.Context, by access, fsync string) (all []ra
 	return all, nil
 }
 
-// measure sends the load to our fleet and to theirs by turns. Each run has as many requests as the one before has got
-// through in a second. The first rounds only find that number.
-func (l fleetLoad) measure(ctx context.Context, r *rig, to entrances) (rates, error) {
+// measure sends the load over the routes by turns. Each turn has as many requests as the one before on its route has
+// got through in a second. The first rounds only find that number.
+func (l fleetLoad) measure(ctx context.Context, r *rig, to entrances) (medians rates, err error) {
 	const trials, requestsMin = 2, 1000
-	seen := [2][]float64{{0}, {0}}
+	var last rates
+	var counted [routes][]float64
 	for round := range trials + r.rounds {
 		for turn := range to {
 			i := (round + turn) % len(to)
-			rate, err := l.send(ctx, r.generator(), to[i], max(int(seen[i][round]), requestsMin))
-			if err != nil {
-				return rates{}, err
+			if last[i], err = l.send(ctx, r.generator(), to[i], max(int(last[i]), requestsMin)); err != nil {
+				return medians, err
 			}
-			seen[i] = append(seen[i], rate)
+			if round >= trials {
+				counted[i] = append(counted[i], last[i])
+			}
 		}
 	}
-	return rates{median(seen[0][1+trials:]), median(seen[1][1+trials:])}, nil
+	for i, values := range counted {
+		medians[i] = median(values)
+	}
+	return medians, nil
 }
 
 // send returns the requests a second that the generator reports.

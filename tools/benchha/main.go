@@ -80,8 +80,7 @@ type measurements map[string]func(context.Context, options) error
 // extras lists the measurements that run only when -only names them. Each starts its own processes.
 var extras = withFrontRows(measurements{
 	"crash-after": crashAfter, "mass": mass, "pause": pauses, "undo": undo, "front-crowd": frontCrowd,
-	"fleets":           frontRow{"fleets", access(throughProxies).compareFleets}.run,
-	"fleets-socket":    frontRow{"fleets-socket", access(throughSocket).compareFleets}.run,
+	"fleets":           frontRow{"fleets", compareFleets}.run,
 	"cluster-crash-5":  onCluster("cluster-crash-5", clusterNodes, "cluster-node-timeout 5000\n", clusterCrash),
 	"cluster-crash-15": onCluster("cluster-crash-15", clusterNodes, "cluster-node-timeout 15000\n", clusterCrash),
 	"cluster-failover": onCluster("cluster-failover", clusterNodes, "", clusterFailover),
