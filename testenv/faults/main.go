@@ -87,12 +87,13 @@ func run(ctx context.Context, o options) error {
 	if err := checkMeans(o.dir, cells); err != nil {
 		return err
 	}
-	fmt.Fprintf(os.Stdout, "cells to try: %d; table.md and the logs go to %s\n", len(cells), o.dir)
+	fmt.Fprintf(os.Stdout, "cells to try: %d; table.md, summary.md and the logs go to %s\n", len(cells), o.dir)
 	verdicts := examineAll(ctx, o, e, cells)
 	if ctx.Err() != nil {
 		err = errors.New("interrupted; ARGS=-resume continues the run")
 	}
 	return errors.Join(os.WriteFile(filepath.Join(o.dir, "table.md"), markdown(verdicts), 0o644),
+		os.WriteFile(filepath.Join(o.dir, "summary.md"), summarize(verdicts), 0o644),
 		conclude(os.Stdout, o, verdicts), err)
 }
 

@@ -31,8 +31,7 @@ func (v verdict) summary(subject string) string {
 		return ""
 	}
 	r := results[len(results)-1]
-	isAware := func(o traffic.Outcome) bool { return o.Client == sentinelAware }
-	sum := traffic.Sum(slices.DeleteFunc(slices.Clone(r.Clients), isAware)...)
+	sum := traffic.Sum(v.outcomes(subject, isFronted)...)
 	whole := fmt.Sprintf("whole in %.1f s", r.Whole.Seconds())
 	if r.NotWhole != "" {
 		whole = "not whole"
