@@ -1,4 +1,4 @@
-# Every target says what it does after its ##; `make` alone lists them.
+# Every target says what it does after its ##. `make` alone lists those of EVERYDAY, and `make more` the rest.
 .DEFAULT_GOAL := help
 SHELL := bash
 .SHELLFLAGS := -eu -o pipefail -c
@@ -97,12 +97,19 @@ SLOTTED    := ./store/... ./server/engine/... ./server/commands/... ./server/sna
 # The compiler and the linter spend much of their time collecting. The tests keep the default, which the programs are tuned for.
 build lint check-files: export GOGC := 400
 
-.PHONY: help
-help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## /{printf "  %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+EVERYDAY := build run up status down crash-demo test check e2e packages install clean more
+TARGETS   = $(shell sed -nE 's/^([a-z0-9-]+):.*\#\# .*/\1/p' Makefile)
+describe  = for target in $(1); do printf '  %-16s ' $$target; sed -n "s/^$$target:.*\#\# //p" Makefile; done
+
+.PHONY: help more
+help:
+	@$(call describe,$(EVERYDAY))
+more: ## list the other targets: images, demos, longer tests, benchmarks and releases
+	@$(call describe,$(filter-out $(EVERYDAY),$(TARGETS)))
 
 .PHONY: build
-build: ## binaries in bin/, version stamped, static but for valkey-server-modules; a default.pgo beside a main is used
+# All but valkey-server-modules are static. A default.pgo beside a main is used.
+build: ## compile the programs into bin/
 	@mkdir -p bin
 	@$(BUILD) -v -o bin/ ./cmd/... $(PROGRESS)
 	$(call hosted,@CGO_ENABLED=1 $(BUILD) -v -o bin/ ./cmd/valkey-server-modules $(PROGRESS))
@@ -113,13 +120,13 @@ run: build ## start the server in the foreground, its data in .run/ (ARGS="--por
 	cd .run && ../bin/valkey-server $(ARGS)
 
 .PHONY: install
-install: $(if $(shell command -v go),build) ## copy programs and manual to $(PREFIX); without Go, the binaries that are in bin/
+install: $(if $(shell command -v go),build) ## copy programs and man pages to PREFIX=/usr/local; without Go, those in bin/
 	install -d $(DESTDIR)$(PREFIX)/bin
 	install $(filter-out %-modules,$(PROGRAMS:%=bin/%)) $$(find bin -maxdepth 1 -name valkey-server-modules) $(DESTDIR)$(PREFIX)/bin/
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/man/man1 dist/man/*.1
 
 .PHONY: uninstall
-uninstall: ## remove what install copied to $(PREFIX); configuration and data stay
+uninstall: ## remove what install copied to PREFIX; configuration and data stay
 	rm -f $(PROGRAMS:%=$(DESTDIR)$(PREFIX)/bin/%) $(PROGRAMS:%=$(DESTDIR)$(PREFIX)/share/man/man1/%.1)
 
 .PHONY: packages image compose-demo
@@ -161,7 +168,7 @@ vulnerabilities: ## govulncheck: known vulnerabilities in code that the programs
 	@.ci/vulnerabilities '$(VULNDB)' $(if $(filter yes,$(MODHOST)),$(call with_cgo,$(VULNCHECK)),$(VULNCHECK)) -db '$(VULNDB)' ./cmd/...
 
 .PHONY: check check-files
-check: check-files lint ## check-files and lint
+check: check-files lint ## format, generate and lint; run it before a commit
 check-files: ## fmt, tidy and generate; fails when they changed a file
 	@before=$$(git status --porcelain; git diff); \
 	$(MAKE) --no-print-directory fmt tidy generate; \
@@ -169,12 +176,12 @@ check-files: ## fmt, tidy and generate; fails when they changed a file
 	[ "$$before" = "$$after" ] || { git status --short; echo "check: fmt, tidy or generate changed files" >&2; exit 1; }
 
 .PHONY: test
-test: ## unit tests and scripts
+test: ## unit tests and scripts; about five minutes
 	$(call tests,test) ./...
 	$(call hosted,$(call with_cgo,$(call tests,test)) $(HOSTED))
 
 .PHONY: test-race race
-race: test-race ## the same as test-race
+race: test-race
 test-race: ## the tests under the race detector
 	@# Left out: what runs in one goroutine, and so has nothing to race.
 	@# By default each program would sleep for a second before it exits.
@@ -182,7 +189,7 @@ test-race: ## the tests under the race detector
 	CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(call tests,race) -race -skip '^Test($(SEQUENTIAL_TESTS)$(LONG_RACES))$$' $$packages
 
 .PHONY: test-invariants invariants
-invariants: test-invariants ## the same as test-invariants
+invariants: test-invariants
 test-invariants: ## the tests with assertions that are real, in shuffled order
 	@# cgo adds the host of modules, whose tests mostly wait, to the same run.
 	packages=$$($(if $(filter yes,$(MODHOST)),CGO_ENABLED=1) $(TESTED) | $(call pick,packages with invariants)); \
@@ -230,7 +237,7 @@ mutants: ## break the code on purpose, and want a test to fail for each (ARGS="p
 
 .PHONY: e2e
 e2e: LOGS := $(or $(LOGS),.logs)
-e2e: build ## real processes on loopback
+e2e: build ## tests of real processes on loopback (RUN=<pattern>)
 	export VALKEY_BIN=$(abspath bin); $(call pick_tests,e2e,$(END_TO_END)); \
 	$(call tests,e2e) -tags $(TAGS),e2e -count=1 -timeout 20m -p 2 -parallel $(FLEETS_AT_ONCE) -run "$$run" \
 		$(if $(SHORT),-skip '^Test($(LONG_E2E))$$') $(END_TO_END)
@@ -269,7 +276,8 @@ FLEET := go run ./tools/fleet -bin $(if $(VALKEY),$(abspath $(VALKEY)),bin -http
 .PHONY: fleet-tool up down status failover-demo maintenance-demo crash-demo
 fleet-tool:
 	@go build -v -o /dev/null ./tools/fleet $(PROGRESS)
-up: $(if $(VALKEY),,build) fleet-tool ## start a primary, two replicas, three sentinels and a front port here, in .fleet/ (EXACTLY_ONCE=1: a fault is only a pause; STRICT=1: in strict mode, with quick detection; SHARDS=3: a strict cluster; ARCHIVE=<folder or s3://bucket/prefix>: strict, with an archive)
+# STRICT=1 gives strict mode alone, with quick detection. ARCHIVE=<folder or s3://bucket/prefix> adds an archive to that.
+up: $(if $(VALKEY),,build) fleet-tool ## start a fleet here, in .fleet/ (EXACTLY_ONCE=1, STRICT=1, SHARDS=3, ARCHIVE=<folder>)
 	@$(FLEET) -archive '$(ARCHIVE)' up
 status: ## say who is what in the fleet
 	@$(FLEET) status
@@ -277,7 +285,7 @@ failover-demo: $(if $(VALKEY),,build) fleet-tool ## kill the fleet's primary und
 	@$(FLEET) failover-demo
 maintenance-demo: build fleet-tool ## restart each of the fleet's servers under ordinary clients, and count their errors
 	@$(FLEET) maintenance
-crash-demo: build fleet-tool ## kill the primary of a temporary EXACTLY_ONCE=1 fleet under ordinary clients, and count errors, losses and doubles
+crash-demo: build fleet-tool ## kill a temporary fleet's primary under clients, and count errors, losses and doubles
 	@go run ./tools/fleet -bin bin $(ARGS) crash-demo
 down: ## stop the fleet and the cluster; the data stays (ARGS=-clean removes it)
 	@$(FLEET) down
