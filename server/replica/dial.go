@@ -14,9 +14,6 @@ import (
 	"valkey/server/replica/core"
 )
 
-// suspectDialMax bounds a dial while the path is suspected of dropping large packets, which a TLS handshake has too.
-const suspectDialMax = 500 * time.Millisecond
-
 var errTryLarge = errors.New("it is time to try large packets again")
 
 // dial connects, from bind-source-addr where that is set, and over TLS with tls-replication.
@@ -28,8 +25,8 @@ func (f *primaryLink) dial() (*link.Link, error) {
 	if err := f.locked(func() error {
 		source, secured = r.Config.BindSourceAddr, r.Certificates()
 		f.hasSmallPackets = r.packets.Choose(f.name(), r.now())
-		if secured != nil && r.Config.MinSyncReplicas > 0 && r.packets.IsSuspect() {
-			limit = suspectDialMax
+		if secured != nil {
+			limit = r.packets.HandshakeMax(r.Config.MinSyncReplicas > 0)
 		}
 		return f.step(core.Dialing{})
 	}); err != nil {

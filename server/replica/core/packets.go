@@ -10,6 +10,8 @@ const (
 	// smallPacketsLast is how long a replica waits before it tries large packets again, and also how long they are then on
 	// trial.
 	smallPacketsLast = 10 * time.Minute
+	// suspectDialMax bounds a dial while the path is suspected of dropping large packets, which a TLS handshake has too.
+	suspectDialMax = 500 * time.Millisecond
 )
 
 // PacketSize decides when a strict replica asks for small packets. On a path that drops the large ones, one large write
@@ -37,6 +39,15 @@ func (p *PacketSize) Lost(ev Lost, primary string, offset int64) {
 
 // IsSuspect reports whether the replica has got no further since a stream was found dead.
 func (p *PacketSize) IsSuspect() bool { return p.stalls > 0 }
+
+// HandshakeMax returns the limit for a dial with TLS, or 0 for the usual one. Outside strict mode no link's end is
+// recorded, so a suspicion would stay for good, and keep a distant primary out of reach.
+func (p *PacketSize) HandshakeMax(isStrict bool) time.Duration {
+	if isStrict && p.IsSuspect() {
+		return suspectDialMax
+	}
+	return 0
+}
 
 // Choose reports whether the next link to primary gets small packets.
 func (p *PacketSize) Choose(primary string, now time.Duration) (small bool) {

@@ -55,3 +55,17 @@ func TestLargePacketsReturnOnTrial(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyASuspectStrictReplicaHurriesItsHandshake(t *testing.T) {
+	var p core.PacketSize
+	if limit := p.HandshakeMax(true); limit != 0 {
+		t.Errorf("a healthy path has a limit of %v", limit)
+	}
+	p.Lost(dead, "a", 5)
+	if p.HandshakeMax(true) == 0 {
+		t.Error("a suspect path has no limit")
+	}
+	if limit := p.HandshakeMax(false); limit != 0 {
+		t.Errorf("the limit of %v outlasts strict mode", limit)
+	}
+}
