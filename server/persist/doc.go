@@ -37,6 +37,9 @@
 //	serving -> beside           swapdb or LOADRDB loads into a second set of databases
 //	beside -> serving           the two sets are swapped; a failure drops the new one and changes nothing
 //
+// A dry run estimates the memory from a sample of the values, and asks a module only about values of a newer encoding
+// version. A replica that has refused a copy tries again after pauses that grow to a minute, or to 8 s in strict mode.
+//
 // # Example
 //
 // B is an asynchronous replica with appendfsync everysec. A power cut tears its last write to the AOF, a batch of two
