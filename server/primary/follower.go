@@ -18,11 +18,8 @@ type follower struct {
 	outlet *repl.Outlet
 	// reader is the replica's cursor in the stream. It is nil until its snapshot begins.
 	reader *repl.Reader
-	// sealed wraps reader once the stream has begun, if the replica takes receipts (records of which session requests have
-	// run). It keeps writes from being sent ahead of their receipts.
-	sealed *sealedReader
-	// users wraps reader once the stream has begun, if the replica takes ACL users.
-	users *usersFeed
+	// feed wraps reader. It is nil until the stream has begun.
+	feed *streamFeed
 
 	// transfer, piece and file are set only while the snapshot of a full sync is made and sent. A diskless sync uses
 	// transfer and the replica's reader of it, piece. A disk-based sync uses file.
