@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"valkey/internal/vfs"
+	"valkey/internal/vfs/vfstest"
 )
 
 func TestRewritten(t *testing.T) {
@@ -152,7 +153,7 @@ func TestRewriteCrash(t *testing.T) {
 		}
 		return nil
 	}
-	if err := c.Rewrite(vfs.NewWatched(mem, crash), c.File); err != nil {
+	if err := c.Rewrite(vfstest.NewWatched(mem, crash), c.File); err != nil {
 		t.Fatal(err)
 	}
 	if points != 10 || news == 0 {
@@ -164,7 +165,7 @@ func TestRewriteCrash(t *testing.T) {
 func TestRewriteFault(t *testing.T) {
 	for n := 1; ; n++ {
 		mem, c := rewriteReady(t)
-		faulty := vfs.NewFaulty(mem, n, syscall.ENOSPC)
+		faulty := vfstest.NewFaulty(mem, n, syscall.ENOSPC)
 		err := c.Rewrite(faulty, c.File)
 		if !faulty.Hit() {
 			if err != nil || n < 8 {

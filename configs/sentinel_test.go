@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"valkey/internal/vfs"
+	"valkey/internal/vfs/vfstest"
 )
 
 // loadSentinelText loads text as a sentinel's file at /srv/s.conf, beside an executable script and a file that is not
@@ -428,7 +429,7 @@ func TestSentinelRewriteCrash(t *testing.T) {
 			epochs[after.Sentinel.CurrentEpoch]++
 		}
 	}
-	if err := c.Rewrite(vfs.NewWatched(mem, func(string, string) error { look(); return nil }), c.File); err != nil {
+	if err := c.Rewrite(vfstest.NewWatched(mem, func(string, string) error { look(); return nil }), c.File); err != nil {
 		t.Fatal(err)
 	}
 	look()

@@ -14,6 +14,7 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 
 	"valkey/internal/vfs"
+	"valkey/internal/vfs/vfstest"
 	"valkey/quorum/core/wire"
 )
 
@@ -329,7 +330,7 @@ func TestLogWithEveryOperationFailing(t *testing.T) {
 	want := states(t, 1)
 	for nth := 1; ; nth++ {
 		mem := vfs.NewMem()
-		faulty := vfs.NewFaulty(mem, nth, errors.New("no"))
+		faulty := vfstest.NewFaulty(mem, nth, errors.New("no"))
 		l, _, err := openLog(faulty, "q", "me")
 		if err != nil {
 			if l, _, err = openLog(faulty, "q", "me"); err != nil {

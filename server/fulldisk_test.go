@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"valkey/internal/vfs"
+	"valkey/internal/vfs/vfstest"
 	"valkey/testenv"
 )
 
@@ -118,7 +119,7 @@ func TestNoWritesWithoutABase(t *testing.T) {
 	t.Chdir(dir)
 	var full atomic.Bool
 	full.Store(true)
-	disk := vfs.NewWatched(vfs.OS{}, func(op, name string) error {
+	disk := vfstest.NewWatched(vfs.OS{}, func(op, name string) error {
 		if full.Load() && op == "write" && strings.HasSuffix(name, ".base") {
 			return syscall.ENOSPC
 		}

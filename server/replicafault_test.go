@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"valkey/internal/vfs"
+	"valkey/internal/vfs/vfstest"
 	"valkey/testenv"
 )
 
@@ -176,7 +177,7 @@ func TestReplicaWhoseDiskFails(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			faulty := vfs.NewFaulty(disk, n, syscall.ENOSPC)
+			faulty := vfstest.NewFaulty(disk, n, syscall.ENOSPC)
 			socket, stop, err := launch(t, faulty, dir, "--appendonly", "yes", "--appendfsync", "everysec",
 				"--replica-ignore-disk-write-errors", "yes") // Otherwise the replica exits if a command arrives during the fault.
 			if err != nil {

@@ -3,8 +3,8 @@
 //
 //   - [OS] is the real file system.
 //   - [Mem] keeps files in memory and knows what has been synced; [Mem.CrashClone] is the state after a power cut.
-//   - [Watched] wraps either and calls a hook before each operation; [Faulty] fails the N-th operation.
-//   - [Yielding] wraps any, and has room made when the disk is full.
+//   - [Yielding] wraps either, and has room made when the disk is full.
+//   - Package vfstest has the wrappers that watch operations or make them fail.
 //
 // Callers may rely only on the following, and Mem guarantees no more: written bytes survive a crash once File.Sync has
 // returned; the creation, renaming or removal of a name survives once SyncDir of its folder has returned, and not

@@ -15,6 +15,7 @@ import (
 	"valkey/frontend/resp"
 	"valkey/internal/datafile"
 	"valkey/internal/vfs"
+	"valkey/internal/vfs/vfstest"
 	"valkey/server/aof"
 )
 
@@ -337,7 +338,7 @@ func TestCrashAtEveryStep(t *testing.T) {
 					}
 					return nil
 				}
-				r = newRig(t, vfs.NewWatched(m, check), policy)
+				r = newRig(t, vfstest.NewWatched(m, check), policy)
 				if err := r.scenario(); err != nil {
 					t.Fatal(err)
 				}
@@ -362,7 +363,7 @@ func TestFailAtEveryStep(t *testing.T) {
 			for n := 1; ; n++ {
 				m := vfs.NewMem()
 				oldFile(t, m, 3)
-				faulty := vfs.NewFaulty(m, n, syscall.ENOSPC)
+				faulty := vfstest.NewFaulty(m, n, syscall.ENOSPC)
 				r := newRig(t, faulty, policy)
 				promised, all, ended := failing(r)
 				what := fmt.Sprintf("fault %d", n)

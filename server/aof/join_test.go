@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"valkey/internal/vfs"
+	"valkey/internal/vfs/vfstest"
 	"valkey/server/aof"
 )
 
@@ -52,7 +53,7 @@ func TestJoinKeepsEverySecondThroughAPowerCut(t *testing.T) {
 	var reach aof.Reach
 	manifest := openArchive(t, disk, folder).Spans()[3].Name
 	oldest := reach.Oldest(disk, manifest)
-	watched := vfs.NewWatched(disk, func(string, string) error {
+	watched := vfstest.NewWatched(disk, func(string, string) error {
 		for seed := range uint64(3) {
 			wantReach(t, disk.CrashClone(seed), had)
 		}
@@ -77,7 +78,7 @@ func TestFailedJoinCanBeRepeated(t *testing.T) {
 	whole, logs, had := rewritten(t)
 	for nth := 1; ; nth++ {
 		disk := whole.CrashClone(0)
-		faulty := vfs.NewFaulty(disk, nth, syscall.ENOSPC)
+		faulty := vfstest.NewFaulty(disk, nth, syscall.ENOSPC)
 		if aof.Join(faulty, logs[0].Folder, logs[1].Folder) != nil {
 			_ = aof.Join(disk, logs[0].Folder, logs[1].Folder) // It fails if only leftovers remain.
 		}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"valkey/internal/vfs"
+	"valkey/internal/vfs/vfstest"
 	"valkey/server/aof"
 )
 
@@ -84,7 +85,7 @@ func TestReuseCrashAtEveryStep(t *testing.T) {
 	var r *rig
 	steps, on := 0, false
 	var one sync.Mutex
-	r = newRig(t, vfs.NewWatched(m, func(op, _ string) error {
+	r = newRig(t, vfstest.NewWatched(m, func(op, _ string) error {
 		one.Lock()
 		defer one.Unlock()
 		if !on {
@@ -133,7 +134,7 @@ func TestReuseFailAtEveryStep(t *testing.T) {
 		if err := old.log.Close(); err != nil {
 			t.Fatal(err)
 		}
-		faulty := vfs.NewFaulty(m, n, syscall.ENOSPC)
+		faulty := vfstest.NewFaulty(m, n, syscall.ENOSPC)
 		r := newRig(t, faulty, aof.Never)
 		if err := r.log.Open(); err != nil {
 			if !faulty.Hit() {

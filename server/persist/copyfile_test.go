@@ -12,6 +12,7 @@ import (
 
 	"valkey/internal/datafile"
 	"valkey/internal/vfs"
+	"valkey/internal/vfs/vfstest"
 )
 
 const (
@@ -76,7 +77,7 @@ func whole(t *testing.T, what string, m *vfs.Mem) (replaced bool) {
 func TestCopyFails(t *testing.T) {
 	for n := 1; ; n++ {
 		m := disk(t)
-		faulty := vfs.NewFaulty(m, n, syscall.ENOSPC)
+		faulty := vfstest.NewFaulty(m, n, syscall.ENOSPC)
 		err := obtain(faulty, bytes.NewReader(newCopy))
 		what := fmt.Sprintf("fault %d: %v", n, err)
 		replaced := whole(t, what, m)
@@ -103,7 +104,7 @@ func TestCopyFails(t *testing.T) {
 func TestCopyCrashes(t *testing.T) {
 	for n := 1; ; n++ {
 		m := disk(t)
-		gone := vfs.NewFaulty(m, n, syscall.EIO).Last()
+		gone := vfstest.NewFaulty(m, n, syscall.EIO).Last()
 		err := obtain(gone, iotest.HalfReader(bytes.NewReader(newCopy)))
 		for seed := range uint64(20) {
 			whole(t, fmt.Sprintf("crash at %d, seed %d", n, seed), m.CrashClone(seed*uint64(n)))

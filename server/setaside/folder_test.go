@@ -8,6 +8,7 @@ import (
 
 	"valkey/internal/golden"
 	"valkey/internal/vfs"
+	"valkey/internal/vfs/vfstest"
 	"valkey/server/setaside/core"
 )
 
@@ -82,7 +83,7 @@ func TestPowerCutLeavesWholeItems(t *testing.T) {
 		}
 	}
 	durable := 0
-	f.FS = vfs.NewWatched(disk, func(string, string) error { cut(durable); return nil })
+	f.FS = vfstest.NewWatched(disk, func(string, string) error { cut(durable); return nil })
 	name := ""
 	for range 2 {
 		var err error
@@ -101,7 +102,7 @@ func TestPowerCutLeavesWholeItems(t *testing.T) {
 func TestFailedAddLeavesNoItem(t *testing.T) {
 	for nth := 1; ; nth++ {
 		disk, f := newFolder(t)
-		faulty := vfs.NewFaulty(disk, nth, errors.New("broken"))
+		faulty := vfstest.NewFaulty(disk, nth, errors.New("broken"))
 		f.FS = faulty
 		if _, err := addSample(f); (err == nil) != (wholeItems(t, disk) == 1) {
 			t.Errorf("fault %d: the error %v does not match the folder", nth, err)

@@ -8,6 +8,7 @@ import (
 
 	"valkey/internal/datafile"
 	"valkey/internal/vfs"
+	"valkey/internal/vfs/vfstest"
 	"valkey/server/snapshot"
 	"valkey/store/rdb"
 )
@@ -70,7 +71,7 @@ func TestFileSurvivesCrashes(t *testing.T) {
 		}
 		return nil
 	}
-	if err := saveTo(t, vfs.NewWatched(m, crash), 20); err != nil {
+	if err := saveTo(t, vfstest.NewWatched(m, crash), 20); err != nil {
 		t.Fatal(err)
 	}
 	if n := keysIn(t, m.CrashClone(0)); n != 20 || crashes < 5*8 || fresh == 0 {
@@ -87,7 +88,7 @@ func TestFileFails(t *testing.T) {
 		if err := saveTo(t, m, 10); err != nil {
 			t.Fatal(err)
 		}
-		f := vfs.NewFaulty(m, nth, syscall.ENOSPC)
+		f := vfstest.NewFaulty(m, nth, syscall.ENOSPC)
 		err := saveTo(t, f, 20)
 		if !f.Hit() {
 			if err != nil || nth < 6 {

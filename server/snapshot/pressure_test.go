@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"valkey/internal/vfs"
+	"valkey/internal/vfs/vfstest"
 	"valkey/server/snapshot"
 	"valkey/store"
 	"valkey/store/rdb"
@@ -171,9 +172,9 @@ func TestDiskOrMemorySuffices(t *testing.T) {
 						o.DiskFree = func() int64 { return c.disk }
 						o.Room = func(n int) bool { return j == nil || j.Waiting()+int64(n) <= c.memory }
 						if c.hangs {
-							o.FS = vfs.NewWatched(o.FS, func(string, string) error { <-heals; return nil })
+							o.FS = vfstest.NewWatched(o.FS, func(string, string) error { <-heals; return nil })
 						} else if c.failsAt > 0 {
-							o.FS = vfs.NewFaulty(o.FS, c.failsAt, syscall.ENOSPC)
+							o.FS = vfstest.NewFaulty(o.FS, c.failsAt, syscall.ENOSPC)
 						}
 					})
 					setAll(s, 2, data/size, size, j.done)

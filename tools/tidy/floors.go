@@ -7,13 +7,12 @@ import (
 	"strings"
 )
 
-// floorT is the floor (see room) of test support. It may import anything, and only tests and main packages may import
-// it.
+// floorT is the floor (see room) of test support. It may import anything, and only tests may import it.
 const floorT = 100
 
-// harness is the one package of test support that internal tests may import too, so that all tests share its polling
-// helpers.
-const harness = "testenv"
+// forAllTests lists the packages of test support that internal tests may import too, so that all tests share the
+// polling helpers and the faulty disks.
+var forAllTests = []string{"testenv", "internal/vfs/vfstest"}
 
 // floorMain is the import layer ("floor") of the main packages in cmd.
 const floorMain = 10
@@ -331,6 +330,7 @@ var rooms = []room{
 	{path: "cmd/...", floor: floorMain, same: true},
 
 	{path: "frontend/command/commandtest", floor: floorT},
+	{path: "internal/vfs/vfstest", floor: floorT},
 	{path: "server/engine/enginetest", floor: floorT},
 	{path: "server/modhost/gen", floor: floorT},
 	{path: "store/kindtest", floor: floorT},
@@ -389,12 +389,9 @@ func refuse(rooms []room, f *file, from *room, dir string) string {
 	}
 	external := f.test && strings.HasSuffix(f.ast.Name.Name, "_test")
 	switch {
-	case external, from.floor == floorT, dir == f.dir, f.test && dir == harness:
+	case external, from.floor == floorT, dir == f.dir, f.test && slices.Contains(forAllTests, dir):
 		return ""
 	case to.floor == floorT:
-		if from.floor == floorMain {
-			return ""
-		}
 		return "test support is for external _test packages"
 	case to == from && from.same, to.floor == from.floor && slices.Contains(from.may, to.path):
 		return ""

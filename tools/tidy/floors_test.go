@@ -12,7 +12,7 @@ func TestFloors(t *testing.T) {
 		{path: "control", floor: 3},
 		{path: "cmd/...", floor: floorMain},
 		{path: "tests/...", floor: floorT},
-		{path: harness, floor: floorT},
+		{path: "testenv", floor: floorT},
 	}
 	floors := checkFloors(house)
 	run(t, []breach{
@@ -37,7 +37,8 @@ func TestFloors(t *testing.T) {
 		{"the harness", floors, "-- engine/a.go --\npackage engine\nimport _ \"valkey/testenv\"\n" +
 			"-- engine/a_test.go --\npackage engine\nimport _ \"valkey/testenv\"", []string{
 			"engine/a.go:2: engine must not import testenv: test support is for external _test packages"}},
-		{"test support in a main", floors, "-- cmd/a/a.go --\npackage main\nimport _ \"valkey/tests/x\"", nil},
+		{"test support in a main", floors, "-- cmd/a/a.go --\npackage main\nimport _ \"valkey/tests/x\"", []string{
+			"cmd/a/a.go:2: cmd/a must not import tests/x: test support is for external _test packages"}},
 		{"no room", floors, "-- attic/a.go --\npackage attic", []string{
 			"attic/a.go: the folder is in no room: add it to the table in floors.go"}},
 	})

@@ -1,20 +1,25 @@
-package vfs
+// Package vfstest wraps a file system, so that a test can watch its operations or make them fail.
+package vfstest
 
 import (
 	"io/fs"
 	"sync/atomic"
+
+	"valkey/internal/vfs"
 )
 
 // Watched is a file system that calls a hook before every operation on it and its files, so that a test can simulate a
 // power loss at that moment or make the operation fail.
 type Watched struct {
-	fs     FS
+	fs     vfs.FS
 	before func(op, name string) error
 }
 
 // NewWatched wraps a file system. If before returns an error, the operation fails with it; a Write that fails this way
 // still writes half of its bytes.
-func NewWatched(fsys FS, before func(op, name string) error) *Watched { return &Watched{fsys, before} }
+func NewWatched(fsys vfs.FS, before func(op, name string) error) *Watched {
+	return &Watched{fsys, before}
+}
 
 // Faulty is a file system whose N-th operation fails, counted over it and its files together. A test runs the same work
 // with N = 1, 2, … until [Faulty.Hit] says that nothing failed.
@@ -25,10 +30,10 @@ type Faulty struct {
 	seen  atomic.Int64
 }
 
-var _ FS = (*Faulty)(nil)
+var _ vfs.FS = (*Faulty)(nil)
 
 // NewFaulty wraps a file system so that its nth operation, counted from 1, fails with err.
-func NewFaulty(fsys FS, nth int, err error) *Faulty {
+func NewFaulty(fsys vfs.FS, nth int, err error) *Faulty {
 	f := &Faulty{nth: int64(nth)}
 	f.Watched = NewWatched(fsys, func(op, name string) error {
 		if n := f.seen.Add(1); n == f.nth || f.lasts && n > f.nth {
@@ -50,21 +55,21 @@ func (f *Faulty) Last() *Faulty {
 func (f *Faulty) Hit() bool { return f.seen.Load() >= f.nth }
 
 // Open opens a file or folder for reading.
-func (w *Watched) Open(name string) (File, error) {
-	return w.wrap(name, func() (File, error) { return w.fs.Open(name) })
+func (w *Watched) Open(name string) (vfs.File, error) {
+	return w.wrap(name, func() (vfs.File, error) { return w.fs.Open(name) })
 }
 
 // Create makes an empty file for writing.
-func (w *Watched) Create(name string, perm fs.FileMode) (File, error) {
-	return w.wrap(name, func() (File, error) { return w.fs.Create(name, perm) })
+func (w *Watched) Create(name string, perm fs.FileMode) (vfs.File, error) {
+	return w.wrap(name, func() (vfs.File, error) { return w.fs.Create(name, perm) })
 }
 
 // OpenAppend opens a file for writing at its end.
-func (w *Watched) OpenAppend(name string, perm fs.FileMode) (File, error) {
-	return w.wrap(name, func() (File, error) { return w.fs.OpenAppend(name, perm) })
+func (w *Watched) OpenAppend(name string, perm fs.FileMode) (vfs.File, error) {
+	return w.wrap(name, func() (vfs.File, error) { return w.fs.OpenAppend(name, perm) })
 }
 
-func (w *Watched) wrap(name string, open func() (File, error)) (File, error) {
+func (w *Watched) wrap(name string, open func() (vfs.File, error)) (vfs.File, error) {
 	if err := w.before("open", name); err != nil {
 		return nil, err
 	}
@@ -134,7 +139,7 @@ func (w *Watched) SyncDir(name string) error {
 // watchedFile is a file of a Watched. Close and Stat bypass the hook, since callers can only carry on after their
 // errors.
 type watchedFile struct {
-	File
+	vfs.File
 	fs   *Watched
 	name string
 }
