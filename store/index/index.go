@@ -26,7 +26,7 @@ const (
 	prefetchEntries = 14_000
 )
 
-// Index is a set of references, found by hash. The zero value is not usable; make one with New or At.
+// Index is a set of references, found by hash. The zero value is not usable; make one with At.
 type Index struct {
 	arena *mem.Arena
 	hash  func(mem.Ref) uint64
@@ -50,11 +50,8 @@ type State struct {
 	overflow int
 }
 
-// New returns an empty index. It takes no memory before the first Insert. The function returns the hash of an entry,
-// which must never change while the entry is in the index.
-func New(a *mem.Arena, hash func(mem.Ref) uint64) Index { return At(a, hash, new(State)) }
-
-// At returns an Index that uses s as its state, and updates s in place.
+// At returns an Index that uses s as its state, and updates s in place. An empty one takes no memory before the first
+// Insert. The function returns the hash of an entry, which must never change while the entry is in the index.
 func At(a *mem.Arena, hash func(mem.Ref) uint64, s *State) Index {
 	return Index{arena: a, hash: hash, State: s}
 }
