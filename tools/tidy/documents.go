@@ -80,15 +80,17 @@ func (t *tree) named(dir, p string) bool {
 }
 
 // locksPath is the document that lists every mutex, in the order in which they may be taken.
-const locksPath = "CONTRIBUTING.md"
+const locksPath = "ARCHITECTURE.md"
 
 var lockRow = regexp.MustCompile("(?m)^\\| *`([\\w./]+)` *\\|")
 
-// checkLocks requires the table in CONTRIBUTING.md to list exactly the mutexes in the code. Tests and test support are
-// exempt.
+// checkLocks requires the section Locks of ARCHITECTURE.md to list exactly the mutexes in the code. Tests and test
+// support are exempt.
 func checkLocks(t *tree) (out []finding) {
 	listed := map[string]bool{}
-	for _, m := range lockRow.FindAllStringSubmatch(t.texts[locksPath], -1) {
+	_, section, _ := strings.Cut(t.texts[locksPath], "## Locks\n")
+	section, _, _ = strings.Cut(section, "\n## ")
+	for _, m := range lockRow.FindAllStringSubmatch(section, -1) {
 		listed[m[1]] = true
 	}
 	for _, f := range t.files {

@@ -59,8 +59,9 @@ func TestDocuments(t *testing.T) {
 			"type T struct {\n\tmu struct {\n\t\tsync.Mutex\n\t\tn int\n\t}\n" +
 			"\tother *sync.RWMutex\n\tgroup sync.WaitGroup\n}\n" +
 			"-- server/a_test.go --\npackage server\nimport \"sync\"\nvar mu sync.Mutex\n" +
-			"-- CONTRIBUTING.md --\n| mutex | order |\n|---|---|\n| `server.T.mu` | 1 |\n| `server.T.gone` | 2 |", []string{
-			"server/a.go:8: server.T.other is not in CONTRIBUTING.md",
-			"CONTRIBUTING.md: server.T.gone is no mutex of the code"}},
+			"-- ARCHITECTURE.md --\n## Locks\n| mutex | order |\n|---|---|\n| `server.T.mu` | 1 |\n" +
+			"| `server.T.gone` | 2 |\n## Reading\n| `server/a.go` | another table |", []string{
+			"server/a.go:8: server.T.other is not in ARCHITECTURE.md",
+			"ARCHITECTURE.md: server.T.gone is no mutex of the code"}},
 	})
 }
