@@ -81,10 +81,10 @@ linters:
             - {pkg: filippo.io/age, desc: only valkey-archive links it}
             - {pkg: github.com/minio/minio-go, desc: only valkey-archive links it}
         commandline:
-          files: ["!${config-path}/cmd/**", "!${config-path}/cli/subcommands/**"]
+          files: ["!${config-path}/cmd/**"]
           deny:
             - pkg: github.com/urfave/cli
-              desc: only the mains and the parser of the tasks know a command line
+              desc: only the mains use it; the tools have their own grammars
         consensus:
           files: ["!${config-path}/quorum/**"]
           deny:

@@ -1,8 +1,7 @@
-// Package subcommands parses the tasks of valkey-cli with urfave/cli, and describes them for help and completion.
+// Package subcommands parses the tasks of valkey-cli, and describes them for help and completion.
 //
-// Their grammar is wider than the library's: options may follow arguments, and a word with one dash, such as -1, is an
-// argument. The words are therefore put into the library's order first. Its errors quote what was typed, which may be a
-// password, so they are replaced.
+// Their grammar is wider than that of package flag and similar libraries: options may follow arguments, and a word with
+// one dash, such as -1, is an argument. Errors never quote a value, which may be a password.
 package subcommands
 
 import (

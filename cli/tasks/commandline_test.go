@@ -64,7 +64,28 @@ func TestAmbiguousWordsCanBeSpelledOut(t *testing.T) {
 	}
 }
 
-// meaningOf returns the task with its arguments, --yes, --timeout and --exec, or an error's first part.
+func TestWhatAsksForHelp(t *testing.T) {
+	for line, want := range map[string]string{
+		"backup --help=x":           "help",
+		"backup --h":                "help",
+		"backup a b --help --bad":   "help",
+		"backup -h":                 `backup ["-h"]`,
+		"backup -help":              `backup ["-help"]`,
+		"backup -- --help":          `backup ["--help"]`,
+		"backup --bad --help":       "unexpected --bad",
+		"backup --help --timeout":   "--timeout needs <seconds>",
+		"backup --timeout x --help": "--timeout takes a number of seconds above 0",
+		"set-aside --help list":     "help",
+		"set-aside --h":             "usage: set-aside list, set-aside dump NAME FILE, or set-aside delete NAME",
+		"set-aside":                 "usage: set-aside list, set-aside dump NAME FILE, or set-aside delete NAME",
+	} {
+		if got := meaningOf(line); got != want {
+			t.Errorf("%q means %s, want %s", line, got, want)
+		}
+	}
+}
+
+// meaningOf returns the task with its arguments, --yes, --timeout and --exec, or "help", or an error's first part.
 func meaningOf(line string) string {
 	tasks, words := withSentinel, strings.Split(line, " ")
 	if words[0] == "--cluster" {
@@ -75,9 +96,12 @@ func meaningOf(line string) string {
 	}
 	var set settings
 	call, err := tasks.Parse(&set, foldName(words), io.Discard)
-	if call == nil {
-		cause, _, _ := strings.Cut(fmt.Sprint(err), ";")
+	if err != nil {
+		cause, _, _ := strings.Cut(err.Error(), ";")
 		return cause
+	}
+	if call == nil {
+		return "help"
 	}
 	text := fmt.Sprintf("%s %q", tasks.tasks[call.Index].name, call.Args)
 	if set.yes {
