@@ -58,8 +58,8 @@ type Replica struct {
 	HasReceipts bool
 	// CatchesUp says that the replica can resume from before the backlog, and calls its link down until it has caught up.
 	CatchesUp bool
-	// Leeway is the capability by which the replica offers to resume before its offset, until its first PSYNC.
-	Leeway string
+	// RewindRange is the capability by which the replica offers to resume before its offset, until its first PSYNC.
+	RewindRange string
 	// TakesStale says that the client accepts a snapshot from a replica whose link is down, if no stream is to follow it.
 	TakesStale bool
 	// ShortLeases says that the replica understands a strict mode heartbeat that asks for a lease of a specific length.

@@ -108,10 +108,10 @@ func (p *Primary) mayFollow(cl *session.Client, y engine.Sync) error {
 // false if the replica needs a full sync.
 func (p *Primary) resumption(cl *session.Client, y engine.Sync) (reply string, offset int64, ok bool) {
 	h, r := p.history, cl.Replica
-	leeway, mayRewind := repl.ParseLeeway(r.Leeway)
-	r.Leeway = "" // The second PSYNC of a dual-channel sync is about the snapshot.
+	rewindRange, mayRewind := repl.ParseRewindRange(r.RewindRange)
+	r.RewindRange = "" // The second PSYNC of a dual-channel sync is about the snapshot.
 	if mayRewind && h.Can(y.ID, y.Offset) != repl.Continue {
-		if j, found := h.Junction(leeway, p.AcceptedSet()); found && p.mayBeginAt(r, j.End+1) {
+		if j, found := h.Junction(rewindRange, p.AcceptedSet()); found && p.mayBeginAt(r, j.End+1) {
 			return "+REWIND " + h.ID() + " " + j.String(), j.End + 1, true
 		}
 	}

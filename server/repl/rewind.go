@@ -10,7 +10,7 @@ import (
 
 // After a failover, a server may have stream bytes that the new primary lacks, such as the PINGs of a stalled primary.
 // If those changed no data, the server need not take a full sync. It rewinds: it drops them from its history, and
-// resumes where the two histories part. The replica describes its Leeway, and the primary picks the Junction.
+// resumes where the two histories part. The replica describes its RewindRange, and the primary picks the Junction.
 
 // fork is the state of the stream at the end of the second replication id.
 type fork struct {
@@ -41,48 +41,48 @@ func (h *History) Elect() { h.fork.isElected = true }
 // Elected reports whether Elect was called for the current replication id.
 func (h *History) Elected() bool { return h.fork.isElected }
 
-// Leeway returns how far the history can be rewound. ok is false if the data may not match the stream.
-func (h *History) Leeway() (l Leeway, ok bool) {
-	l = Leeway{
+// RewindRange returns how far the history can be rewound. ok is false if the data may not match the stream.
+func (h *History) RewindRange() (r RewindRange, ok bool) {
+	r = RewindRange{
 		From: min(h.changed, h.offset-h.StrictIdle()), // Only the latter survives a restart.
 		Set:  h.record.set.Number, Lineage: h.record.lineage(), Spans: []Span{{h.id, h.offset}},
 	}
-	if h.id2 != NoID && h.fork.record.lineage() == l.Lineage {
-		l.Spans = append(l.Spans, Span{h.id2, h.second - 1})
+	if h.id2 != NoID && h.fork.record.lineage() == r.Lineage {
+		r.Spans = append(r.Spans, Span{h.id2, h.second - 1})
 	}
-	return l, h.Active() && !h.Voided() && h.missed.Commands == 0
+	return r, h.Active() && !h.Voided() && h.missed.Commands == 0
 }
 
-// Junction returns where a replica with the leeway l can resume, if anywhere. accepted is the in-sync set that this
+// Junction returns where a replica with the range r can resume, if anywhere. accepted is the in-sync set that this
 // server waits to lead, or zero.
 //
 // In strict mode this server needs a later set than the replica has. That proves that the sentinels have chosen this
 // history, whose stream takes the replica's position forward again.
-func (h *History) Junction(l Leeway, accepted syncset.Number) (j Junction, ok bool) {
+func (h *History) Junction(r RewindRange, accepted syncset.Number) (j Junction, ok bool) {
 	last := h.record.set
-	isAsynchronous := len(last.Members) == 0 && last.Number == l.Set && h.record.lineage() == l.Lineage
-	if !last.Number.Above(l.Set) && !accepted.Above(l.Set) && !(isAsynchronous && h.fork.isElected) {
+	isAsynchronous := len(last.Members) == 0 && last.Number == r.Set && h.record.lineage() == r.Lineage
+	if !last.Number.Above(r.Set) && !accepted.Above(r.Set) && !(isAsynchronous && h.fork.isElected) {
 		return j, false
 	}
-	for i, theirs := range l.Spans {
+	for i, theirs := range r.Spans {
 		switch verdict := h.Can(theirs.ID, theirs.End+1); {
 		case verdict == Continue && i > 0:
-			return Junction{Span: theirs, DB: AnyDB}, theirs.End >= l.From
+			return Junction{Span: theirs, DB: AnyDB}, theirs.End >= r.From
 		case verdict == BeyondSecond:
 			j = Junction{Span: Span{h.id2, h.second - 1}, DB: h.fork.db, Set: h.fork.record.set}
-			return j, j.End >= l.From && h.reaches(j.End) && h.fork.record.lineage() == l.Lineage
+			return j, j.End >= r.From && h.reaches(j.End) && h.fork.record.lineage() == r.Lineage
 		}
 	}
 	return j, false
 }
 
-// Rewind drops the history after j. It reports false, and changes nothing, if j is outside the Leeway. No reader may be
-// left.
+// Rewind drops the history after j. It reports false, and changes nothing, if j is outside the RewindRange. No reader
+// may be left.
 func (h *History) Rewind(j Junction) bool {
 	invariant.Check(len(h.readers) == 0, "repl: the stream is rewound under %d readers", len(h.readers))
-	l, ok := h.Leeway()
+	r, ok := h.RewindRange()
 	reaches := func(s Span) bool { return s.ID == j.ID && s.End >= j.End }
-	if !ok || j.End < l.From || !slices.ContainsFunc(l.Spans, reaches) {
+	if !ok || j.End < r.From || !slices.ContainsFunc(r.Spans, reaches) {
 		return false
 	}
 	if j.Span == (Span{h.id2, h.second - 1}) {
@@ -93,7 +93,7 @@ func (h *History) Rewind(j Junction) bool {
 	}
 	h.breaks++
 	h.id, h.db = j.ID, j.DB
-	h.changed = l.From
+	h.changed = r.From
 	h.source.Idle = max(j.End-h.Written(), 0)
 	h.keepRecord(j.Set, h.record.ancestry)
 	h.truncate(j.End)

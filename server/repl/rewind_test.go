@@ -41,9 +41,9 @@ func parted(isStrict bool) (former, successor *History) {
 // rewinds negotiates a junction through its texts, and rewinds the replica to it.
 func rewinds(t *testing.T, replica, primary *History, accepted syncset.Number) bool {
 	t.Helper()
-	offer, offers := replica.Leeway()
-	leeway, _ := ParseLeeway(offer.String())
-	answer, found := primary.Junction(leeway, accepted)
+	offer, offers := replica.RewindRange()
+	rewindRange, _ := ParseRewindRange(offer.String())
+	answer, found := primary.Junction(rewindRange, accepted)
 	if !offers || !found {
 		return false
 	}
@@ -154,10 +154,10 @@ func TestGoldenRewind(t *testing.T) {
 	appendSet(h, 0, 0)
 	appendSet(h, 1, 0)
 	appendAll(h, 3, "SET k v", "PING")
-	offer, _ := h.Leeway()
+	offer, _ := h.RewindRange()
 	golden.Check(t, "rewind/leeway", 1, []byte(offer.String()))
-	if got, ok := ParseLeeway(string(golden.Bytes(t, "rewind/leeway", 1))); !ok {
-		t.Errorf("the leeway is read as %s", got)
+	if got, ok := ParseRewindRange(string(golden.Bytes(t, "rewind/leeway", 1))); !ok {
+		t.Errorf("the range is read as %s", got)
 	}
 	answer := Junction{Span: Span{h.ID(), offer.From}, DB: 3, Set: h.Record()}
 	golden.Check(t, "rewind/junction", 1, []byte(answer.String()))
@@ -174,8 +174,8 @@ func FuzzRewind(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		former, successor := parted(true)
 		text, written := strings.ReplaceAll(text, "ID", former.ID()), former.Written()
-		if l, ok := ParseLeeway(text); ok {
-			if j, found := successor.Junction(l, syncset.Number{}); found && !successor.holds(j.End) {
+		if r, ok := ParseRewindRange(text); ok {
+			if j, found := successor.Junction(r, syncset.Number{}); found && !successor.holds(j.End) {
 				t.Errorf("%s is outside the backlog", j)
 			}
 		}

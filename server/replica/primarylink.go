@@ -239,8 +239,8 @@ func (f *primaryLink) introduce(l *link.Link) (who link.Introduction, err error)
 		if f.core.Resumes() && !f.wantsFullSync {
 			who.ID, who.Offset = r.history.ID(), r.history.Offset()
 			who.CatchUp = c.MinSyncReplicas > 0
-			if leeway, ok := r.history.Leeway(); ok {
-				who.Leeway = leeway.String()
+			if rewindRange, ok := r.history.RewindRange(); ok {
+				who.RewindRange = rewindRange.String()
 			}
 		}
 		return f.step(core.Met{})

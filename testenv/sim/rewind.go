@@ -21,9 +21,9 @@ func (s *server) rewindFor(p *server) bool {
 	}
 	s.describeData()
 	p.describeData()
-	leeway, offers := s.history.Leeway()
+	rewindRange, offers := s.history.RewindRange()
 	accepted, _, _ := p.strict.rules.Due(p.clock())
-	j, found := p.history.Junction(leeway, accepted.Number)
+	j, found := p.history.Junction(rewindRange, accepted.Number)
 	if !offers || !found {
 		return false
 	}

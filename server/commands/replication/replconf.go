@@ -34,8 +34,8 @@ var ReplConf = engine.Command{
 // addressMax is the longest address that a replica may announce.
 const addressMax = 255
 
-// leewayBytesMax is enough for any repl.Leeway.
-const leewayBytesMax = 512
+// rewindRangeBytesMax is enough for any repl.RewindRange.
+const rewindRangeBytesMax = 512
 
 func replconf(c *engine.Call) error {
 	if len(c.Argv)%2 == 0 {
@@ -77,8 +77,8 @@ func replconf(c *engine.Call) error {
 			answer, err = answerProbe(c)
 		case c.Is(i, "capa") && bytes.HasPrefix(value, []byte(link.ShardCapability)):
 			r.NodeID, r.Bus.IP, r.Bus.Port = link.ParseShardNode(string(value))
-		case c.Is(i, "capa") && bytes.HasPrefix(value, []byte(repl.LeewayCapability)) && len(value) <= leewayBytesMax:
-			r.Leeway = string(value)
+		case c.Is(i, "capa") && bytes.HasPrefix(value, []byte(repl.RewindCapability)) && len(value) <= rewindRangeBytesMax:
+			r.RewindRange = string(value)
 		case c.Is(i, "capa"):
 			capability(c, r, value)
 		case c.Is(i, "archiver"):

@@ -36,8 +36,8 @@ type Introduction struct {
 	ID string
 	// Offset is the replica's replication offset under ID.
 	Offset int64
-	// Leeway is the REPLCONF capability that offers to resume before Offset, or empty; see repl.Leeway.
-	Leeway string
+	// RewindRange is the REPLCONF capability that offers to resume before Offset, or empty; see repl.RewindRange.
+	RewindRange string
 	// CatchUp offers to resume even from before the primary's backlog; see Answer.Goal.
 	CatchUp bool
 	// Failover sends PSYNC FAILOVER: this server was the primary, and asks the other to take over.
@@ -263,8 +263,8 @@ func (h *Handshake) introduce() []byte {
 	if who.CatchUp {
 		capabilities = append(capabilities, "capa", "catch-up")
 	}
-	if who.Leeway != "" {
-		capabilities = append(capabilities, "capa", who.Leeway)
+	if who.RewindRange != "" {
+		capabilities = append(capabilities, "capa", who.RewindRange)
 	}
 	if who.ShardNode != "" {
 		capabilities = append(capabilities, "capa", who.ShardNode)

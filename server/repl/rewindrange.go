@@ -7,11 +7,12 @@ import (
 	"valkey/frontend/syncset"
 )
 
-// LeewayCapability is the prefix of the REPLCONF capability that carries a Leeway. Other primaries ignore it.
-const LeewayCapability = "rewind="
+// RewindCapability is the prefix of the REPLCONF capability that carries a RewindRange. Other primaries ignore it.
+const RewindCapability = "rewind="
 
-// Leeway is the part of a replica's history in which its data has not changed. The replica can resume anywhere in it.
-type Leeway struct {
+// RewindRange is the part of a replica's history in which its data has not changed. The replica can resume anywhere
+// in it.
+type RewindRange struct {
 	// From is the offset at which that part begins.
 	From int64
 	// Spans has the current replication id, and then perhaps the second.
@@ -22,20 +23,20 @@ type Leeway struct {
 }
 
 // String returns the capability for REPLCONF, which is one word.
-func (l Leeway) String() string {
-	words := fmt.Sprintf("%s%d %s %d %s", LeewayCapability, l.From, l.Set, l.Lineage, FormatSpans(l.Spans))
+func (r RewindRange) String() string {
+	words := fmt.Sprintf("%s%d %s %d %s", RewindCapability, r.From, r.Set, r.Lineage, FormatSpans(r.Spans))
 	return strings.ReplaceAll(words, " ", ",")
 }
 
-// ParseLeeway reads what [Leeway.String] writes.
-func ParseLeeway(text string) (l Leeway, ok bool) {
+// ParseRewindRange reads what [RewindRange.String] writes.
+func ParseRewindRange(text string) (r RewindRange, ok bool) {
 	var set string
 	words := strings.ReplaceAll(text, ",", " ")
 	// The comparison below catches every error.
-	_, _ = fmt.Sscanf(words, LeewayCapability+"%d %s %d", &l.From, &set, &l.Lineage)
-	l.Set, _ = syncset.ParseNumber(set)
-	l.Spans = ParseSpans(words)
-	return l, l.String() == text
+	_, _ = fmt.Sscanf(words, RewindCapability+"%d %s %d", &r.From, &set, &r.Lineage)
+	r.Set, _ = syncset.ParseNumber(set)
+	r.Spans = ParseSpans(words)
+	return r, r.String() == text
 }
 
 // Junction is the last point that a replica's history shares with its primary's.
