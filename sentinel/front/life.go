@@ -50,7 +50,7 @@ func (f *port) live(ctx context.Context, listeners []net.Listener) {
 	}
 	var accepting sync.WaitGroup
 	for _, l := range listeners {
-		if f.dispatcher == nil || !f.dispatcher.openDoor(l) {
+		if f.dispatcher == nil || !f.dispatcher.openAcceptor(l) {
 			accepting.Go(func() { f.accept(ctx, l) }) // The goroutine ends when its listener is closed.
 		}
 	}
@@ -59,7 +59,7 @@ func (f *port) live(ctx context.Context, listeners []net.Listener) {
 	f.isFormer.Store(order == Retire)
 	closeAll(listeners)
 	if f.dispatcher != nil {
-		f.dispatcher.closeDoors()
+		f.dispatcher.closeAcceptors()
 	}
 	accepting.Wait() // From here on the number of clients only falls.
 	if w := f.options.HTTP; w != nil && order == Retire {

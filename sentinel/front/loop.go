@@ -32,8 +32,8 @@ type loop struct {
 	// wires holds the loop's sockets, indexed by file descriptor.
 	wires []*wire
 	// rereads lists the sockets that may have input that epoll will not report, such as bytes buffered by TLS.
-	rereads []*wire
-	doors   []*door
+	rereads   []*wire
+	acceptors []*acceptor
 
 	pacer sockets.Pacer
 	// served counts the events of clients in this turn.
@@ -94,14 +94,14 @@ func (l *loop) run(ctx context.Context) {
 		if hasRung && ctx.Err() != nil {
 			return
 		}
-		// Jobs and doors follow the events: a new wire may reuse the descriptor of one that was just dropped, and must not
-		// get that wire's events.
+		// Jobs and acceptors follow the events: a new wire may reuse the descriptor of one that was just dropped, and must
+		// not get that wire's events.
 		if hasRung {
 			l.runJobs()
 		}
-		for _, o := range l.doors {
-			if o.isKnocked {
-				o.accept()
+		for _, a := range l.acceptors {
+			if a.isReadable {
+				a.accept()
 			}
 		}
 		l.pool.EndTurn()

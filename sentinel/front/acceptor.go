@@ -13,13 +13,13 @@ import (
 	"valkey/sentinel/front/core"
 )
 
-// door is a listening socket on which an event loop accepts clients itself. A client that needs no wait, as is usual,
-// then becomes a session without a goroutine and with fewer system calls. It implements core.Owner.
-type door struct {
+// acceptor is a listening socket on which an event loop accepts clients itself. A client that needs no wait, as is
+// usual, then becomes a session without a goroutine and with fewer system calls. It implements core.Owner.
+type acceptor struct {
 	socket *wire
 	isUnix bool
-	// isKnocked is set from an event until the loop accepts.
-	isKnocked bool
+	// isReadable is set from an event until the loop accepts.
+	isReadable bool
 	// isTuned is set once the clients that came before tune have been accepted.
 	isTuned bool
 }
@@ -36,41 +36,41 @@ func tune(listener int) error {
 	)
 }
 
-// openDoor takes over a listener for the first loop, and reports whether it has. Clients with TLS need a goroutine for
-// their handshake anyway.
-func (d *dispatcher) openDoor(listener net.Listener) bool {
-	o := &door{isUnix: isUnix(listener.Addr())}
+// openAcceptor takes over a listener for the first loop, and reports whether it has. Clients with TLS need a goroutine
+// for their handshake anyway.
+func (d *dispatcher) openAcceptor(listener net.Listener) bool {
+	a := &acceptor{isUnix: isUnix(listener.Addr())}
 	raw, ok := listener.(syscall.Conn)
-	if !ok || d.port.options.SessionTLS != nil && !o.isUnix {
+	if !ok || d.port.options.SessionTLS != nil && !a.isUnix {
 		return false
 	}
 	fd, err := sockets.Duplicate(raw)
 	if err != nil {
 		return false
 	}
-	o.socket = &wire{fd: fd}
+	a.socket = &wire{fd: fd}
 	l := d.loops[0]
 	open := func() {
-		l.doors = append(l.doors, o)
-		l.add(o.socket, o)
-		o.socket.Watch(true)
+		l.acceptors = append(l.acceptors, a)
+		l.add(a.socket, a)
+		a.socket.Watch(true)
 	}
-	if !o.isUnix && tune(int(fd)) != nil || !l.post(d.ctx, open) {
-		o.socket.Close()
+	if !a.isUnix && tune(int(fd)) != nil || !l.post(d.ctx, open) {
+		a.socket.Close()
 		return false
 	}
 	_ = listener.Close() // The duplicate keeps the socket open.
 	return true
 }
 
-// closeDoors returns once no more clients are accepted, or the front port stops.
-func (d *dispatcher) closeDoors() {
+// closeAcceptors returns once no more clients are accepted, or the front port stops.
+func (d *dispatcher) closeAcceptors() {
 	l, closed := d.loops[0], make(chan struct{})
 	l.post(d.ctx, func() {
-		for _, o := range l.doors {
-			o.socket.Close()
+		for _, a := range l.acceptors {
+			a.socket.Close()
 		}
-		l.doors = nil
+		l.acceptors = nil
 		close(closed)
 	})
 	select {
@@ -79,30 +79,30 @@ func (d *dispatcher) closeDoors() {
 	}
 }
 
-func (o *door) Serve(bool) { o.isKnocked = true }
+func (a *acceptor) Serve(bool) { a.isReadable = true }
 
 // accept takes up to acceptMax of the clients that are waiting.
-func (o *door) accept() {
-	o.isKnocked = false
+func (a *acceptor) accept() {
+	a.isReadable = false
 	for range acceptMax {
-		fd, remote, err := unix.Accept4(int(o.socket.fd), unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC)
+		fd, remote, err := unix.Accept4(int(a.socket.fd), unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC)
 		if err == nil {
-			err = o.welcome(fd, remote)
+			err = a.welcome(fd, remote)
 		}
 		if errors.Is(err, unix.EAGAIN) {
-			o.isTuned = true
+			a.isTuned = true
 			return
 		}
 		if err != nil && !errors.Is(err, unix.ECONNABORTED) {
-			o.rest(err)
+			a.rest(err)
 			return
 		}
 	}
 }
 
 // rest stops watching the socket for acceptPause, or the clients that cannot be accepted would keep the loop spinning.
-func (o *door) rest(cause error) {
-	w, d := o.socket, o.socket.loop.dispatcher
+func (a *acceptor) rest(cause error) {
+	w, d := a.socket, a.socket.loop.dispatcher
 	d.port.warnOfAccept(cause)
 	w.Watch(false)
 	d.port.running.Go(func() {
@@ -116,11 +116,11 @@ func (o *door) rest(cause error) {
 }
 
 // welcome begins a session for a new client at once if it can, and otherwise leaves the client to port.welcome.
-func (o *door) welcome(fd int, remote unix.Sockaddr) error {
-	l := o.socket.loop
+func (a *acceptor) welcome(fd int, remote unix.Sockaddr) error {
+	l := a.socket.loop
 	d := l.dispatcher
 	known := l.route.support.Load()
-	address, from, ok := o.identify(fd, remote)
+	address, from, ok := a.identify(fd, remote)
 	if ok && known != nil && known.keeps && d.port.seat() {
 		d.begin(l, &wire{fd: int32(fd)}, address, from, 0)
 		return nil
@@ -137,15 +137,15 @@ func (o *door) welcome(fd int, remote unix.Sockaddr) error {
 }
 
 // identify returns a new client's address and entry. ok is false if its socket needs package net.
-func (o *door) identify(fd int, remote unix.Sockaddr) (address netip.AddrPort, from core.Entry, ok bool) {
-	if o.isUnix {
+func (a *acceptor) identify(fd int, remote unix.Sockaddr) (address netip.AddrPort, from core.Entry, ok bool) {
+	if a.isUnix {
 		return unixAddress, unixEntry, true
 	}
 	local, err := unix.Getsockname(fd)
 	address, isPlain := plainAddress(remote)
 	entered, isPlainToo := plainAddress(local)
 	from = core.Entry{Local: entered, IsRemote: !address.Addr().IsLoopback()}
-	return address, from, err == nil && isPlain && isPlainToo && o.isTuned
+	return address, from, err == nil && isPlain && isPlainToo && a.isTuned
 }
 
 // plainAddress converts an IP address that has no zone.

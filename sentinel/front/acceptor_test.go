@@ -14,8 +14,8 @@ import (
 	"valkey/testenv"
 )
 
-// From the second client on, the primary is known to keep sessions, and the door admits clients by itself.
-func TestDoorCountsItsClientsAndCloses(t *testing.T) {
+// From the second client on, the primary is known to keep sessions, and the acceptor admits clients by itself.
+func TestAcceptorCountsItsClientsAndCloses(t *testing.T) {
 	const most = 4
 	l, orders := listen(t), make(chan Order, 1)
 	server := &linkless{takes: math.MaxUint64}
