@@ -50,7 +50,7 @@ func (s *Server) promote() {
 	_ = s.scoreOOM()
 	s.storage.RestartLog()
 	s.strict.Promoted()
-	s.sessions.Promoted(s.strict.TakeHog())
+	s.sessions.Promoted(s.strict.TakeSlowRequest())
 	s.engine.Observers.Announce(observe.Announcement{Kind: observe.RoleChanged})
 }
 

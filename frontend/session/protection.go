@@ -30,8 +30,8 @@ type RecoveryState struct {
 	// Doubtful is the byte offset in the session's input up to which a crashed or unreachable primary may already have run
 	// the requests.
 	Doubtful uint64
-	// HogFirst and HogLast bound the ends of the requests that have kept the former primary busy until it was replaced.
-	HogFirst, HogLast uint64
+	// SlowFirst and SlowLast bound the ends of the requests that have kept the former primary busy until it was replaced.
+	SlowFirst, SlowLast uint64
 
 	// Exposed says that a blocked command may have had effects that no receipt (replicated record of the session's
 	// progress) reports. The session's next recovery point clears it.

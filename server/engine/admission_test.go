@@ -209,7 +209,7 @@ var situations = map[string]situation{
 	}},
 	"former primary": {prepare: func(x *trial) { x.barrier.Named(true) }, arm: setStates(state.Replica)},
 	"too slow": {prepare: func(x *trial) {
-		x.client.Kept = &session.Kept{RecoveryState: session.RecoveryState{RequestEnd: 1, HogFirst: 1, HogLast: 1}}
+		x.client.Kept = &session.Kept{RecoveryState: session.RecoveryState{RequestEnd: 1, SlowFirst: 1, SlowLast: 1}}
 	}},
 	"lease": {arm: func(x *trial, _ *engine.Call) { x.barrier.Enable(barrier.Access{HasSet: true}) }},
 	"write window": {prepare: func(x *trial) {

@@ -10,8 +10,8 @@
 //   - A boundary between two requests becomes the front port's recovery point once all earlier writes are committed.
 //   - In a recovery (recovery.go), the front port shows the session's token and last recovery point to the new primary,
 //     and learns which of the later requests have run, with their replies.
-//   - A hog (hog.go) is a request that has kept a primary busy until it was replaced. If its client repeats it on
-//     another connection, it is recognized by its content (slowcalls.go).
+//   - A slow request (slowrequest.go) is one that has kept a primary busy until it was replaced. If its client repeats
+//     it on another connection, it is recognized by its content (slowcalls.go).
 //
 // A guest (guests.go) is a connection beyond maxclients that may turn out to be a returning session.
 package sessions

@@ -165,14 +165,14 @@ func TestSubscriberHearsExactlyTheSurvivingHistory(t *testing.T) {
 			next := n.replicaUpTo(ahead)
 			if s.IntN(2) == 0 { // The successor crashes too, before the subscriber has come.
 				third := n.replicaUpTo(behind)
-				s.begin(next.promote(keep.Hog{}))
+				s.begin(next.promote(keep.SlowRequest{}))
 				_, end, more := s.crash(next)
 				third.relink(next, end)
 				next, all = third, all+more
 			} else { // The successor has the start of a further effect, such as its SELECT.
 				next.Engine.History.AppendRaw([]byte("\n"), 0)
 			}
-			s.begin(next.promote(keep.Hog{}))
+			s.begin(next.promote(keep.SlowRequest{}))
 			s.tell(next)
 			next.batch(func() {
 				next.sweep(5 * time.Second)
@@ -193,7 +193,7 @@ func TestReadThatWasHeardRunsOnce(t *testing.T) {
 	n := newNotifier(t)
 	listener, reader := n.listen("SUBSCRIBE __keyevent@0__:keymiss"), n.connect().send("GET k")
 	listener.gets("*3 $7 message $22 __keyevent@0__:keymiss $1 k")
-	next := n.replica().promote(keep.Hog{})
+	next := n.replica().promote(keep.SlowRequest{})
 	says(t, reader.moveTo(next), keep.OK)
 	reader.gets("$-1")
 	says(t, listener.moveTo(next), keep.OK)
@@ -211,7 +211,7 @@ func TestPauseDelaysNoEvent(t *testing.T) {
 	n.play("CLIENT UNPAUSE")
 	listener.hears("")
 	listener.awaitFlags(keep.CrashProtected)
-	says(t, listener.moveTo(n.replica().promote(keep.Hog{})), keep.OK)
+	says(t, listener.moveTo(n.replica().promote(keep.SlowRequest{})), keep.OK)
 	listener.hears("")
 }
 
@@ -226,15 +226,15 @@ func TestSubscriberThatMayMissEventsIsClosed(t *testing.T) {
 	withoutEvents := func(n *node) *node {
 		next := n.replica()
 		next.Config.NotifyKeyspaceEvents &^= configs.NotifyExpired
-		return next.promote(keep.Hog{})
+		return next.promote(keep.SlowRequest{})
 	}
 	for name, successorOf := range map[string]func(*node) *node{
 		"the successor has fewer classes": withoutEvents,
 		"a primary in between has none": func(n *node) *node {
 			second, third := n.replica(), n.replica()
 			second.Config.NotifyKeyspaceEvents = 0
-			third.relink(second.promote(keep.Hog{}), math.MaxInt64)
-			return third.promote(keep.Hog{})
+			third.relink(second.promote(keep.SlowRequest{}), math.MaxInt64)
+			return third.promote(keep.SlowRequest{})
 		},
 		"a class is switched on too late": func(n *node) *node {
 			next := withoutEvents(n)
@@ -243,18 +243,18 @@ func TestSubscriberThatMayMissEventsIsClosed(t *testing.T) {
 			return next
 		},
 		"it comes too late": func(n *node) *node {
-			next := n.replica().promote(keep.Hog{})
+			next := n.replica().promote(keep.SlowRequest{})
 			next.listen("SUBSCRIBE __keyevent@0__:del")
 			next.pass(40 * time.Second)
 			return next
 		},
 		"the log overflows": func(n *node) *node {
-			next := n.replica().promote(keep.Hog{})
+			next := n.replica().promote(keep.SlowRequest{})
 			next.flood()
 			return next
 		},
 		"one script has too many": func(n *node) *node {
-			next := n.replica().promote(keep.Hog{})
+			next := n.replica().promote(keep.SlowRequest{})
 			next.play("EVAL " + strings.Repeat("redis.call('get',('k'):rep(500000))", 20) + " 0")
 			return next
 		},
@@ -290,7 +290,7 @@ func TestOnlyEventsWithAKeptSubscriberAreRelayed(t *testing.T) {
 	n.listen("SUBSCRIBE c")
 	n.batch(func() { n.run(n.Client("witness"), "PSUBSCRIBE *") })
 	n.play("SET unheard v")
-	next := n.replica().promote(keep.Hog{})
+	next := n.replica().promote(keep.SlowRequest{})
 	next.play("SET unheard v")
 	next.listen("SUBSCRIBE __keyevent@0__:del")
 	gone := next.listen("SUBSCRIBE __keyevent@0__:expired")
@@ -331,7 +331,7 @@ func TestOlderReleasesTakeOnlyAHandedOverEventSubscriber(t *testing.T) {
 func TestRelayedEventAllocatesNothing(t *testing.T) {
 	n := newNotifier(t)
 	n.listen("PSUBSCRIBE *")
-	next, key := n.replica().promote(keep.Hog{}), []byte("k")
+	next, key := n.replica().promote(keep.SlowRequest{}), []byte("k")
 	next.batch(func() {
 		next.stream = nil
 		allocations := testing.AllocsPerRun(10_000, func() {

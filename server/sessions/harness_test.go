@@ -144,9 +144,9 @@ func (n *node) replicaUpTo(end int64) *node {
 	return r
 }
 
-func (n *node) promote(hog keep.Hog) *node {
+func (n *node) promote(slowRequest keep.SlowRequest) *node {
 	n.Engine.SetState(state.Replica, false)
-	n.keeper.Promoted(hog)
+	n.keeper.Promoted(slowRequest)
 	n.Append(-1, resp.AppendCommand(nil, "PING")) // It stands for the record of the new set.
 	return n.serve()
 }

@@ -72,7 +72,7 @@ func (k *Keeper) Open(o Options) {
 		Name: "kept session", Stage: engine.StageRouting, When: k.failingOver, Client: awaitHandOver,
 	})
 	e.AddCheck(engine.Check{
-		Name: "too slow", Stage: engine.StageRouting, When: k.Protector.hog.refusing | k.Protector.slowCalls.refusing,
+		Name: "too slow", Stage: engine.StageRouting, When: k.Protector.slowRequest.refusing | k.Protector.slowCalls.refusing,
 		Client: k.Protector.refuseTooSlow,
 	})
 }
@@ -83,16 +83,16 @@ func (k *Keeper) Expect(scripts [][]byte) {
 	k.engine.Scripts().Import(scripts)
 }
 
-// Promoted is called when the server has become a primary. hog, unless zero, has kept the former primary busy until it
-// was replaced.
-func (k *Keeper) Promoted(hog keep.Hog) {
+// Promoted is called when the server has become a primary. slowRequest, unless zero, has kept the former primary busy
+// until it was replaced.
+func (k *Keeper) Promoted(slowRequest keep.SlowRequest) {
 	if k.expected {
 		k.engine.Front.PubSub.Journal, k.journalEndMs = new(session.Journal), k.engine.Now()+journalMs
 	}
 	k.expected = false
-	k.Protector.noteSlowCall(hog.Call)
+	k.Protector.noteSlowCall(slowRequest.Call)
 	k.Protector.promoted()
-	k.Protector.noteHog(hog)
+	k.Protector.noteSlowRequest(slowRequest)
 }
 
 // extendJournal keeps the journal for an arriving session whose subscriptions take many requests.

@@ -16,9 +16,9 @@ var (
 	// typeScripts is the type byte for the arguments of engine.Scripts.Import, encoded as a RESP command.
 	typeScripts = []byte("S")
 	// typeLong is the type byte for the decimal length of a long receipts.Message, which follows in pieces.
-	typeLong  = []byte("L")
-	typePiece = []byte("P") // typePiece is the type byte for a piece of a long receipts.Message.
-	typeHog   = []byte("H") // typeHog is the type byte for a keep.Hog.
+	typeLong        = []byte("L")
+	typePiece       = []byte("P") // typePiece is the type byte for a piece of a long receipts.Message.
+	typeSlowRequest = []byte("H") // typeSlowRequest is the type byte for a keep.SlowRequest.
 	// typeCoverage is the type byte for a [coverage]. If there is one, it precedes a link's first copy of the receipts.
 	typeCoverage = []byte("C")
 	typeLocal    = []byte("M") // typeLocal is the type byte for messages of the [localLog].
@@ -83,11 +83,12 @@ func (c *Protector) Opening(offset int64) (wire [][]byte) {
 }
 
 // opening returns the messages that a replica needs before any other: a copy of the receipts (records of which session
-// requests have run), the cached scripts, the last hog and the slow calls. Each message is a list of byte slices.
+// requests have run), the cached scripts, the last slow request and the slow calls. Each message is a list of byte
+// slices.
 func (c *Protector) opening() [][][]byte {
 	scripts := resp.AppendCommand(nil, c.Engine.Scripts().Export(scriptBytesMax)...)
-	hog := []byte(c.hog.String())
-	return append(inPieces(c.table.Copy()...), [][]byte{typeScripts, scripts}, [][]byte{typeHog, hog},
+	slowRequest := []byte(c.slowRequest.String())
+	return append(inPieces(c.table.Copy()...), [][]byte{typeScripts, scripts}, [][]byte{typeSlowRequest, slowRequest},
 		[][]byte{typeSlowCalls, c.slowCalls.encode()})
 }
 
@@ -141,8 +142,8 @@ func (c *Protector) TakeOutOfBand(message []byte) {
 		c.local.takeMessages(body)
 	case typePiece[0]:
 		c.takePiece(body)
-	case typeHog[0]:
-		c.hog.Hog = keep.ParseHog(string(body))
+	case typeSlowRequest[0]:
+		c.slowRequest.SlowRequest = keep.ParseSlowRequest(string(body))
 	case typeSlowCalls[0]:
 		c.slowCalls.decode(body)
 	case typeScripts[0]:

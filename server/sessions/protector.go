@@ -63,8 +63,8 @@ type Protector struct {
 	outage      outage
 	running     running
 
-	hog       hog
-	slowCalls slowCalls
+	slowRequest slowRequest
+	slowCalls   slowCalls
 
 	// leftAt is the replication offset at which the server was demoted, until it has told its replicas to drop their
 	// records of which session requests have run. Otherwise it is 0.
@@ -92,7 +92,7 @@ const (
 func (c *Protector) open(o Options) {
 	*c = Protector{Options: o, leading: o.Engine.States.New(), protections: map[receipts.Key]*protection{}}
 	c.relay.all, c.audience.all = c, c
-	c.hog.refusing = o.Engine.States.New()
+	c.slowRequest.refusing = o.Engine.States.New()
 	c.slowCalls.refusing = o.Engine.States.New()
 	o.Engine.Observers.Add(observe.Observer{When: c.leading | state.Replica, Disconnected: c.disconnected})
 }
@@ -132,7 +132,7 @@ func (c *Protector) step(nowMs clock.Instant) (nextMs clock.Instant) {
 		return 0
 	}
 	c.endTurn(nil)
-	c.followHog()
+	c.followSlowRequest()
 	c.checkHistory()
 	c.backlog.age(nowMs)
 	c.local.age(nowMs)

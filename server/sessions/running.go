@@ -44,7 +44,7 @@ func (c *Protector) endTurn(v *protection) {
 }
 
 // Running returns the key, in hexadecimal, of the crash-protected session that is executing, or "". number changes each
-// time a session starts to execute, and request is as in keep.Hog. It needs no lock.
+// time a session starts to execute, and request is as in keep.SlowRequest. It needs no lock.
 func (c *Protector) Running() (session string, number, request uint64) {
 	v := c.running.protection.Load()
 	if v == nil {

@@ -31,7 +31,7 @@ func TestDepartureCarriesTheState(t *testing.T) {
 	worker, producer := n.connect(), n.connect()
 	worker.send("SELECT 2; BLPOP jobs 0").awaitFlags(keep.Waits)
 	producer.send("SELECT 2; MULTI; RPUSH jobs x").gets("+OK +OK +QUEUED")
-	next := n.replica().promote(keep.Hog{})
+	next := n.replica().promote(keep.SlowRequest{})
 	n.demote()
 	for _, k := range []*kept{worker, producer} {
 		k.awaitFlags(keep.Moved)
@@ -56,7 +56,7 @@ func TestRecoveryRunsEachRequestOnce(t *testing.T) {
 		if len(k.deliverable()) > 0 {
 			t.Fatalf("%q is deliverable before its commit", k.deliverable())
 		}
-		says(t, k.moveTo(next.promote(keep.Hog{})), keep.OK)
+		says(t, k.moveTo(next.promote(keep.SlowRequest{})), keep.OK)
 		k.send("INCR n; SELECT 0; INCR n").gets(":0 :1 +OK :5 $1 x :6 +OK :2")
 	}
 }
@@ -69,7 +69,7 @@ func TestRecoveryNeedsProof(t *testing.T) {
 func TestRecoveryRepeatsNoAdministration(t *testing.T) {
 	n := newNode(t).serve()
 	k := n.connect().send("CONFIG SET hz 77")
-	next := n.replica().promote(keep.Hog{})
+	next := n.replica().promote(keep.SlowRequest{})
 	says(t, k.moveTo(next), keep.OK)
 	_, err := io.ReadAll(k.in)
 	must(t, err)
@@ -83,7 +83,7 @@ func TestRecoveryDeliversMissedMessages(t *testing.T) {
 	speaker.send("PUBLISH c seen").gets(":1")
 	listener.gets("*3 $7 message $1 c $4 seen")
 	speaker.send("PUBLISH c missed").gets(":1")
-	says(t, listener.moveTo(n.replica().promote(keep.Hog{})), keep.OK)
+	says(t, listener.moveTo(n.replica().promote(keep.SlowRequest{})), keep.OK)
 	listener.send("PING").gets("*3 $7 message $1 c $6 missed *2 $4 pong")
 }
 
@@ -91,7 +91,7 @@ func TestDeposedPrimaryLetsSubscribersRecover(t *testing.T) {
 	n := newNode(t).serve()
 	listener, writer := n.connect(), n.connect()
 	listener.send("SUBSCRIBE c").gets("*3 $9 subscribe $1 c :1")
-	next := n.replica().promote(keep.Hog{})
+	next := n.replica().promote(keep.SlowRequest{})
 	n.batch(func() { n.lags = true })
 	writer.send("INCR n")
 	n.awaitCommand("incr")
@@ -118,14 +118,14 @@ func TestOutageHoldsASessionForItsWait(t *testing.T) {
 // endless is a command that yields at every batch, and outlasts any test.
 const endless = "SLOW 1000000000 begun ended"
 
-// awaitHog returns what the beats of n would report once a command has yielded.
-func (n *node) awaitHog() (h keep.Hog) {
+// awaitSlowRequest returns what the beats of n would report once a command has yielded.
+func (n *node) awaitSlowRequest() (slow keep.SlowRequest) {
 	n.await("a command yields", n.Engine.Busy)
-	h.Session, _, h.Request = n.keeper.Protector.Running()
-	return h
+	slow.Session, _, slow.Request = n.keeper.Protector.Running()
+	return slow
 }
 
-func TestHogGetsAnErrorAndKeepsItsSession(t *testing.T) {
+func TestSlowRequestGetsAnErrorAndKeepsItsSession(t *testing.T) {
 	for name, tt := range map[string]struct {
 		pipeline, want string
 		onward         bool
@@ -143,12 +143,12 @@ func TestHogGetsAnErrorAndKeepsItsSession(t *testing.T) {
 				k.send("INCR n").gets(":1")
 				next := n.replica()
 				k.send(tt.pipeline)
-				hog := n.awaitHog()
-				hog.Onward = tt.onward
+				slowRequest := n.awaitSlowRequest()
+				slowRequest.Onward = tt.onward
 				if isReplicated {
 					next = n.replica()
 				}
-				says(t, k.moveTo(next.promote(hog)), keep.OK)
+				says(t, k.moveTo(next.promote(slowRequest)), keep.OK)
 				k.send("INCR n; EXISTS begun; SLOW 0 a b").gets(tt.want + " :0 :0")
 				says(t, bystander.send("SLOW 0 a b").moveTo(next), keep.OK)
 				bystander.gets(":0")
@@ -157,12 +157,12 @@ func TestHogGetsAnErrorAndKeepsItsSession(t *testing.T) {
 	}
 }
 
-func TestBystanderOfAHogWaitsForAFailover(t *testing.T) {
+func TestBystanderOfASlowRequestWaitsForAFailover(t *testing.T) {
 	for _, failsOver := range []bool{false, true} {
 		n := newNode(t).serve()
 		bystander, next := n.connect(), n.replica()
 		n.connect().send(endless)
-		hog := n.awaitHog()
+		slowRequest := n.awaitSlowRequest()
 		bystander.send("INCR n")
 		n.awaitCommand("incr")
 		n.pass(time.Second)
@@ -172,7 +172,7 @@ func TestBystanderOfAHogWaitsForAFailover(t *testing.T) {
 			}
 		})
 		if failsOver {
-			says(t, bystander.moveTo(next.promote(hog)), keep.OK)
+			says(t, bystander.moveTo(next.promote(slowRequest)), keep.OK)
 			bystander.gets(":1")
 		} else {
 			n.pass(2 * time.Second)
@@ -181,22 +181,22 @@ func TestBystanderOfAHogWaitsForAFailover(t *testing.T) {
 	}
 }
 
-func TestHogBehindABlockedCommand(t *testing.T) {
+func TestSlowRequestBehindABlockedCommand(t *testing.T) {
 	n := newNode(t).serve()
 	k := n.connect()
 	k.send("BLPOP jobs 0; " + endless + "; PING").awaitFlags(keep.Waits)
 	next := n.replica()
 	n.connect().send("RPUSH jobs x")
-	says(t, k.moveTo(next.promote(n.awaitHog())), keep.OK)
+	says(t, k.moveTo(next.promote(n.awaitSlowRequest())), keep.OK)
 	next.connect().send("RPUSH jobs y")
 	k.gets("*2 $4 jobs $1 y -TOOSLOW +PONG")
 }
 
-func TestHogWithoutItsRequestIsClosed(t *testing.T) {
+func TestSlowRequestWithoutItsRequestIsClosed(t *testing.T) {
 	n := newNode(t).serve()
 	k := n.connect().send(endless)
-	hog := keep.Hog{Session: n.awaitHog().Session}
-	says(t, k.moveTo(n.replica().promote(hog)), keep.ErrUnproven)
+	slowRequest := keep.SlowRequest{Session: n.awaitSlowRequest().Session}
+	says(t, k.moveTo(n.replica().promote(slowRequest)), keep.ErrUnproven)
 }
 
 func TestReconnectingSessionCountsOnce(t *testing.T) {

@@ -15,7 +15,7 @@ func (n *node) deposeWith(requests string, onward bool) *node {
 	k.send(requests)
 	n.await("a command yields", n.Engine.Busy)
 	_, call := n.Engine.Activities()[0].Look()
-	return next.promote(keep.Hog{Call: keep.SlowCall{Fingerprint: engine.FingerprintOf(call), Onward: onward}})
+	return next.promote(keep.SlowRequest{Call: keep.SlowCall{Fingerprint: engine.FingerprintOf(call), Onward: onward}})
 }
 
 func TestRepeatedSlowCallIsRefusedForAWhile(t *testing.T) {

@@ -108,13 +108,13 @@ func (n *node) failAtRandom(dice *rand.Rand, work func()) *node {
 	case 0: // Only the link breaks.
 		return n
 	case 1: // The successor fails too, before the session has reached it.
-		return n.replica().promote(keep.Hog{}).replica().promote(keep.Hog{})
+		return n.replica().promote(keep.SlowRequest{}).replica().promote(keep.SlowRequest{})
 	}
 	n.batch(func() { n.lags = true })
 	work()
 	next := n.replica()
 	work()
-	return next.promote(keep.Hog{})
+	return next.promote(keep.SlowRequest{})
 }
 
 // TestAChangeCostsTheSameWithManyChannels counts the bytes for the front port and the replicas. No recovery point is
@@ -158,7 +158,7 @@ func TestSubscriptionsContinueUnderALoginThatMayHaveThem(t *testing.T) {
 			k := n.connect()
 			k.send("HELLO 3; " + pipeline).awaitAnswers()
 			k.replies = nil
-			says(t, k.moveTo(withUsers(n.replica()).promote(keep.Hog{})), keep.OK)
+			says(t, k.moveTo(withUsers(n.replica()).promote(keep.SlowRequest{})), keep.OK)
 			k.send("ACL WHOAMI; SUBSCRIBE c").gets("$6 narrow >3 $9 subscribe $1 c :101")
 		})
 	}
@@ -197,7 +197,7 @@ func TestStateDoesNotCountForTheOutputLimit(t *testing.T) {
 		k.send("SUBSCRIBE" + channels(i*names, names)).awaitAnswers()
 	}
 	k.replies = nil
-	next := n.replica().promote(keep.Hog{})
+	next := n.replica().promote(keep.SlowRequest{})
 	next.batch(func() { next.Config.ClientOutputBufferLimit[configs.OutputPubsub].Hard = 1 << 10 })
 	says(t, k.moveTo(next), keep.OK)
 	k.send("PING").gets("*2 $4 pong")
@@ -216,7 +216,7 @@ func TestLastUnsubscribeReleasesNoUncommittedMessage(t *testing.T) {
 		}
 	})
 	k.send("UNSUBSCRIBE").receive(func() bool { return bytes.Contains(k.replies, []byte("unsubscribe")) })
-	says(t, k.moveTo(next.promote(keep.Hog{})), keep.OK)
+	says(t, k.moveTo(next.promote(keep.SlowRequest{})), keep.OK)
 	k.gets("*3 $11 unsubscribe $1 c :0")
 }
 
@@ -226,7 +226,7 @@ func TestJournalWaitsForManySubscriptions(t *testing.T) {
 	k.send("SUBSCRIBE" + channels(0, 2*keep.NamesPerRequestMax)).awaitAnswers()
 	next := n.replica()
 	next.keeper.Expect(nil)
-	next.promote(keep.Hog{}).pass(9 * time.Second)
+	next.promote(keep.SlowRequest{}).pass(9 * time.Second)
 	says(t, k.moveTo(next), keep.OK)
 	for _, isKept := range []bool{true, false} {
 		next.pass(9 * time.Second)

@@ -32,9 +32,9 @@ type answers struct {
 	// committed is the offset up to which every member of the in-sync set has the stream, or 0 until a heartbeat from the
 	// primary has reported it.
 	committed atomic.Int64
-	// hog names the session in whose command the primary was stuck, as of the last heartbeat that asked for a lease. It
-	// may be nil; see hog.go.
-	hog atomic.Pointer[string]
+	// slowRequest names the session in whose command the primary was stuck, as of the last heartbeat that asked for a
+	// lease. It may be nil; see slowrequest.go.
+	slowRequest atomic.Pointer[string]
 }
 
 const (
@@ -59,7 +59,7 @@ func (m *Mode) answerBeats(l *link.Link, run string) {
 		a.greetedAt = sinceBoot()
 		a.asked.Store(int64(length))
 	}
-	m.answers, m.hog = a, ""
+	m.answers, m.slowRequest = a, ""
 	m.Engine.Workers.Go(func(server context.Context) {
 		defer context.AfterFunc(server, stop)()
 		var stream core.StreamWatch
@@ -102,7 +102,7 @@ func (a *answers) heard(b link.Beat) {
 	}
 	now := sinceBoot()
 	a.bound.Store(max(a.bound.Load(), int64(now+b.Lease)))
-	a.hog.Store(&b.Hog)
+	a.slowRequest.Store(&b.SlowRequest)
 	a.asked.Store(int64(b.Lease))
 	a.granted.Store(int64(now))
 	a.committed.Store(max(a.committed.Load(), b.News))

@@ -41,7 +41,7 @@ type sender struct {
 	run string
 	// takesLength is true if the replica understands heartbeats that ask for a specific lease length.
 	takesLength bool
-	// takesDebt is true if it understands heartbeats with a core.Debt, and with a hog's request.
+	// takesDebt is true if it understands heartbeats with a core.Debt, and with a slow request's position.
 	takesDebt bool
 	// acked and owed are the fields of that debt. A pair from two batches at worst restarts the replica's count.
 	acked, owed atomic.Int64
@@ -100,22 +100,22 @@ func (b *beats) add(s *sender) bool {
 func (s *sender) send(ctx context.Context, conn link.BeatConn, b *beats) {
 	defer s.ended.Store(true)
 	var pace core.Pace
-	var watch hogWatch
+	var watch slowRequestWatch
 	var calls slowCallWatch
 	for {
 		sent := sinceBoot()
 		beat := link.Beat{News: b.news.Load(), Lease: syncset.Lease}
 		if b.isStarved() { // Any command takes long then, so none is to blame.
-			watch, calls = hogWatch{}, slowCallWatch{}
+			watch, calls = slowRequestWatch{}, slowCallWatch{}
 		}
 		if s.takesLength {
 			beat.Lease = pace.Length(time.Duration(b.hint.Load()), time.Duration(b.silence.Load()))
 			watch.look(b.running(), core.BeatPeriod(beat.Lease))
-			hog := watch.hog(s.takesDebt)
+			slowRequest := watch.slowRequest(s.takesDebt)
 			if s.takesSlowCalls {
-				hog.Call = calls.look(runningIn(b.activities()), core.BeatPeriod(beat.Lease))
+				slowRequest.Call = calls.look(runningIn(b.activities()), core.BeatPeriod(beat.Lease))
 			}
-			beat.Hog = hog.String()
+			beat.SlowRequest = slowRequest.String()
 		}
 		if s.takesDebt {
 			beat.Owed, beat.Acked = time.Duration(s.owed.Load()), s.acked.Load()

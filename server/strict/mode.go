@@ -82,8 +82,8 @@ type Mode struct {
 	beats beats
 	// answers is nil unless the server is a replica that follows a stream in strict mode.
 	answers *answers
-	// hog is the session whose command caused the previous primary to be replaced, or ""; see TakeHog.
-	hog string
+	// slowRequest is the session whose command caused the previous primary to be replaced, or ""; see TakeSlowRequest.
+	slowRequest string
 
 	// unsynced is the end offset of an in-sync set's record that is withheld from the replicas until the AOF has fsynced
 	// it, or 0.
@@ -376,7 +376,7 @@ func (m *Mode) Obey(o syncset.Order, mayLead bool) syncset.Report {
 		m.naming.Unnamed()
 	}
 	if o.Verb == syncset.Lead || o.Verb == syncset.Detach {
-		m.noteHog()
+		m.noteSlowRequest()
 	}
 	if choice, ok := m.rules.TakeChoice(o, m.data()); ok {
 		m.record(choice)

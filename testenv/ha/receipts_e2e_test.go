@@ -183,12 +183,12 @@ func TestScriptThatHangsAPrimaryIsNotRunAgain(t *testing.T) {
 	t.Parallel()
 	f, primary := startProtected(t, "")
 	t.Cleanup(func() { _ = f.Kill(syscall.SIGKILL, primary) }) // The hung server would ignore SIGTERM.
-	hog, bystander := f.connect("PING => PONG"), f.connect("BLPOP jobs 0")
+	slow, bystander := f.connect("PING => PONG"), f.connect("BLPOP jobs 0")
 	says(t, primary, "blocked_clients:1\r", "INFO", "clients")
 	if err := f.SetDownAfter(t.Context(), time.Second); err != nil {
 		t.Fatal(err)
 	}
-	hog.play(`EVAL "redis.call('INCR', 'n') while true do end" 0 => TOOSLOW`, "PING => PONG")
+	slow.play(`EVAL "redis.call('INCR', 'n') while true do end" 0 => TOOSLOW`, "PING => PONG")
 	f.connect("EXISTS n => 0", "RPUSH jobs x => 1")
 	bystander.play("=> [jobs x]")
 }

@@ -34,8 +34,8 @@ type Beat struct {
 	News int64
 	// Lease is the length of the lease that the answer grants, in whole milliseconds.
 	Lease time.Duration
-	// Hog is the text of a keep.Hog: the request that the primary is stuck in. It is normally empty.
-	Hog string
+	// SlowRequest is the text of a keep.SlowRequest: the request that the primary is stuck in. It is normally empty.
+	SlowRequest string
 	// Acked is the offset in the last acknowledgement that the primary has from this replica, and Owed is how long it has
 	// waited for the next. Both are 0 if it does not say.
 	Acked int64
@@ -48,7 +48,7 @@ func (b Beat) wire() []byte {
 		w.Int(b.News)
 		return w.Buf
 	}
-	text := strings.TrimSpace(strconv.FormatInt(b.News, 10) + " " + syncset.FormatLease(b.Lease) + " " + b.Hog)
+	text := strings.TrimSpace(strconv.FormatInt(b.News, 10) + " " + syncset.FormatLease(b.Lease) + " " + b.SlowRequest)
 	if b.Acked != 0 || b.Owed != 0 {
 		text += ";" + strconv.FormatInt(b.Acked, 10) + " " + strconv.FormatInt(b.Owed.Milliseconds(), 10)
 	}
@@ -80,8 +80,8 @@ func parseBeat(line []byte) (b Beat, ok bool) {
 		b.Lease = syncset.Lease
 		return b, line[0] == ':'
 	}
-	length, hog, _ := bytes.Cut(length, []byte(" "))
-	b.Hog = string(hog)
+	length, slowRequest, _ := bytes.Cut(length, []byte(" "))
+	b.SlowRequest = string(slowRequest)
 	var err error
 	b.Lease, err = syncset.ParseLease(string(length))
 	return b, err == nil && line[0] == '+'

@@ -15,9 +15,9 @@ func TestGoldenGrants(t *testing.T) {
 		":77\r\n":               {News: 77, Lease: syncset.Lease},
 		":-1\r\n":               {News: -1, Lease: syncset.Lease},
 		"+77 200\r\n":           {News: 77, Lease: short},
-		"+77 1000 ab\r\n":       {News: 77, Lease: syncset.Lease, Hog: "ab"},
+		"+77 1000 ab\r\n":       {News: 77, Lease: syncset.Lease, SlowRequest: "ab"},
 		"+77 1000;80 0\r\n":     {News: 77, Lease: syncset.Lease, Acked: 80},
-		"+77 200 ab;80 200\r\n": {News: 77, Lease: short, Hog: "ab", Acked: 80, Owed: short},
+		"+77 200 ab;80 200\r\n": {News: 77, Lease: short, SlowRequest: "ab", Acked: 80, Owed: short},
 	} {
 		if got, ok := parseBeat([]byte(text)); !ok || got != want || string(want.wire()) != text {
 			t.Errorf("%q is read as %v, and written as %q", text, got, want.wire())
