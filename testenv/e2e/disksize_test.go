@@ -39,7 +39,7 @@ func TestDiskSize(t *testing.T) {
 func survivesUndo(t *testing.T, disk, writes int) bool {
 	t.Helper()
 	const keys, valueKiB = 64, 16
-	dir := smallDisk(t, fmt.Sprint(disk*keys*valueKiB, "k"))
+	dir := testenv.SmallDisk(t, fmt.Sprint(disk*keys*valueKiB, "k"))
 	s := testenv.Ours.StartIn(t, dir, withPast...)
 	defer s.Kill()
 	c := s.Client(t)

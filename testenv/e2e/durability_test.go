@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -133,17 +132,6 @@ func survivors(t *testing.T, c *testenv.Client, history []written) int {
 	return there
 }
 
-// smallDisk mounts a tmpfs of the given size. It skips the test if it lacks the right to mount.
-func smallDisk(t *testing.T, size string) string {
-	t.Helper()
-	dir := t.TempDir()
-	if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, "size="+size); err != nil {
-		t.Skipf("SKIPPED: no file system of %s can be mounted here: %v", size, err)
-	}
-	t.Cleanup(func() { _ = syscall.Unmount(dir, syscall.MNT_DETACH) })
-	return dir
-}
-
 // awaitAOF waits until the append-only file has every acknowledged write. With appendfsync everysec, writes stay in
 // the process while an fsync is under way, and a kill would take them.
 func awaitAOF(t *testing.T, c *testenv.Client) {
@@ -159,7 +147,7 @@ func awaitAOF(t *testing.T, c *testenv.Client) {
 // reads continue. Once there is space again, the server must recover by itself, without a torn command in the file.
 func TestFullDisk(t *testing.T) {
 	t.Parallel()
-	dir := smallDisk(t, "4m")
+	dir := testenv.SmallDisk(t, "4m")
 	s := testenv.Ours.StartIn(t, dir, "--appendonly", "yes", "--appendfsync", "everysec", "--save", "3600 1",
 		"--enable-debug-command", "yes", "--rdbcompression", "no")
 	c := s.Client(t)
@@ -225,7 +213,7 @@ func TestFullDisk(t *testing.T) {
 // The server must exit rather than break that promise, and have every acknowledged write when it restarts.
 func TestFullDiskWithAlways(t *testing.T) {
 	t.Parallel()
-	dir := smallDisk(t, "4m")
+	dir := testenv.SmallDisk(t, "4m")
 	s := testenv.Ours.StartIn(t, dir, "--appendonly", "yes", "--appendfsync", "always", "--save", "")
 	c := s.Client(t)
 	ballast := filepath.Join(dir, "ballast")
@@ -258,7 +246,7 @@ func TestFullDiskWithAlways(t *testing.T) {
 // TestFullDiskDuringSave checks that a save that fails for lack of space stops writes, until the next save succeeds.
 func TestFullDiskDuringSave(t *testing.T) {
 	t.Parallel()
-	dir := smallDisk(t, "2m")
+	dir := testenv.SmallDisk(t, "2m")
 	s := testenv.Ours.StartIn(t, dir, "--save", "3600 1", "--rdbcompression", "no", "--enable-debug-command", "yes")
 	c := s.Client(t)
 	c.Do("SET", "small", "data")

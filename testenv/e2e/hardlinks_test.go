@@ -51,7 +51,7 @@ func TestStartPartsTheLinksOfABase(t *testing.T) {
 		{"dump.rdb", "no", "20m", false},
 		{"dump.rdb", "yes", "20m", true},
 	} {
-		s := testenv.Ours.StartIn(t, smallDisk(t, c.disk), append([]string{"--rdbcompression", "no"}, withPast...)...)
+		s := testenv.Ours.StartIn(t, testenv.SmallDisk(t, c.disk), append([]string{"--rdbcompression", "no"}, withPast...)...)
 		client, link := s.Client(t), filepath.Join(s.Dir, c.link)
 		client.Do("SETRANGE", "k", 2<<20, "v")
 		rewriteLog(t, client)
@@ -79,7 +79,7 @@ func TestStartPartsTheLinksOfABase(t *testing.T) {
 func TestDumpThatIsSetAsideStaysInPlace(t *testing.T) {
 	t.Parallel()
 	for disk, hasRoom := range map[string]bool{"20m": true, "4m": false} {
-		first := testenv.Ours.StartIn(t, smallDisk(t, disk), "--rdbcompression", "no")
+		first := testenv.Ours.StartIn(t, testenv.SmallDisk(t, disk), "--rdbcompression", "no")
 		first.Client(t).Pipeline([]any{"SETRANGE", "k", 3 << 19, "v"}, []any{"SAVE"})
 		first.Kill()
 		s := testenv.Ours.StartIn(t, first.Dir, "--appendonly", "yes")

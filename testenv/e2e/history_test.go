@@ -32,7 +32,7 @@ func keptBases(s *testenv.Server) int {
 func TestBasesGoBeforeHistory(t *testing.T) {
 	t.Parallel()
 	for _, isDiskFull := range []bool{false, true} {
-		s, c := withHistory(t, smallDisk(t, "10m"))
+		s, c := withHistory(t, testenv.SmallDisk(t, "10m"))
 		c.Pipeline([]any{"SELECT", 1}, []any{"SET", "k", "first"})
 		first := endSecond(t).Format(time.RFC3339)
 		for range 4 {
@@ -88,7 +88,7 @@ func TestBaseStaysAfterABreak(t *testing.T) {
 
 func TestPassingFileCostsNoHistory(t *testing.T) {
 	t.Parallel()
-	s, c := withHistory(t, smallDisk(t, "12m"))
+	s, c := withHistory(t, testenv.SmallDisk(t, "12m"))
 	c.Pipeline([]any{"SELECT", 1}, []any{"SET", "k", strings.Repeat("v", 4<<20)}, []any{"FLUSHDB"})
 	rewriteLog(t, c)
 	awaitReply(t, c, "aof_replaced_bytes:52", "INFO", "persistence")

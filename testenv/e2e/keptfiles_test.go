@@ -198,7 +198,7 @@ func TestKeptFilesGiveWayToServing(t *testing.T) {
 	t.Parallel()
 	for _, wasStrict := range []bool{false, true} {
 		args := append([]string{"--set-aside", "yes", "--rdbcompression", "no"}, withPast...)
-		s := testenv.Ours.StartIn(t, smallDisk(t, "20m"), args...)
+		s := testenv.Ours.StartIn(t, testenv.SmallDisk(t, "20m"), args...)
 		c := s.Client(t)
 		if wasStrict {
 			c.Pipeline([]any{"CONFIG", "SET", "min-sync-replicas", 1}, []any{"CONFIG", "SET", "min-sync-replicas", 0})
@@ -287,7 +287,7 @@ func TestTimeThatAServerHasMissed(t *testing.T) {
 
 func TestDumpOnAFullDiskDeletesNothing(t *testing.T) {
 	t.Parallel()
-	s := testenv.Ours.StartIn(t, smallDisk(t, "2m"), withPast...)
+	s := testenv.Ours.StartIn(t, testenv.SmallDisk(t, "2m"), withPast...)
 	c := s.Client(t)
 	c.Do("SET", "k", "v")
 	rewriteLog(t, c)
