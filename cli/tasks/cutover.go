@@ -53,7 +53,7 @@ func planCutOver(ctx context.Context, r *runner, _ []string) (*plan, error) {
 	case r.opts.dead:
 		t.planWithoutOld()
 	default:
-		t.planHandOver()
+		t.planHandOver(ctx)
 	}
 	if !r.opts.dead {
 		p.addRecovery(t.retireOld, "make sure that the old server takes no more writes")
@@ -62,7 +62,7 @@ func planCutOver(ctx context.Context, r *runner, _ []string) (*plan, error) {
 	return p, nil
 }
 
-func (t *cutOver) planHandOver() {
+func (t *cutOver) planHandOver(ctx context.Context) {
 	p, old := t.plan, t.old.Node
 	t.successor = slices.MinFunc(t.own, func(a, b *remote.Node) int {
 		rank := func(n *remote.Node) uint64 { return uint64(n.Info.Int("slave_priority") - 1) } // 0 comes last.
@@ -86,9 +86,19 @@ func (t *cutOver) planHandOver() {
 	}
 	p.require(t.checkUnwatched())
 	p.require(remote.Each(t.own, preflight.CheckTakesData))
+	p.require(t.checkDisks(ctx))
 	if knows, err := old.Knows("failover"); !knows && err == nil {
 		p.require(fmt.Errorf("%s lacks the command FAILOVER, which came with Redis 6.2: %s", old, byStopping))
 	}
+}
+
+// checkDisks wants room for the AOF's next base. Otherwise the lack would show only once the fleet has the clients.
+func (t *cutOver) checkDisks(ctx context.Context) error {
+	short, err := shortDisks(t.runner, t.own, spaceForAny, dumpSize(ctx, t.runner, t.fleet))
+	if short != "" {
+		return fmt.Errorf("a copy of the data does not fit on every disk of the fleet:%s", short)
+	}
+	return err
 }
 
 // planRest completes an interrupted run, or a hand-over that was made by hand.

@@ -3,7 +3,9 @@
 package ha_test
 
 import (
+	"math/rand/v2"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -128,4 +130,26 @@ func TestCutOverRefusals(t *testing.T) {
 	op.fails("may have writes that the fleet lacks", "go-back", "--yes")
 	op.succeeds("cut-over")
 	says(t, old, "READONLY", "SET", "late", 1)
+}
+
+func TestCutOverNeedsRoomOnEveryDisk(t *testing.T) {
+	t.Parallel()
+	op, old := newMovingFleet(t, testenv.Ours)
+	value := make([]byte, 1<<20)
+	_, _ = rand.NewChaCha8([32]byte{}).Read(value) // It never fails.
+	op.ask(old, "SET", "large", string(value))
+
+	short, disk := op.Servers[2], testenv.SmallDisk(t, "8m")
+	op.check(op.Kill(syscall.SIGTERM, short))
+	file := op.file(short, "node.conf")
+	op.check(os.WriteFile(file, []byte(op.read(file)+"dir "+disk+"\n"), 0o600))
+	op.check(op.Start(short))
+	op.succeeds("wait-healthy")
+	ballast := filepath.Join(disk, "ballast")
+	op.check(os.WriteFile(ballast, make([]byte, 6<<20), 0o600))
+
+	op.fails("server "+short.Addr+" has ", "cut-over", "--yes")
+	says(t, old, "OK", "SET", "last", "write")
+	op.check(os.Remove(ballast))
+	op.prints("exactly once is on", "cut-over", "--yes")
 }
