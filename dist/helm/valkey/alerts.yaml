@@ -132,7 +132,7 @@ groups:
           summary: "{{ $labels.master_name }} lacks a replica or a sentinel"
           description: "valkey-cli --sentinel ADDRESS status names it."
       - alert: ValkeyFailoverAtRisk
-        # docs/reference/sentinel.md#early-warnings lists the codes.
+        # docs/reference/troubleshooting.md#warnings lists the codes.
         expr: max by (job, master_name, code) (redis_sentinel_failover_risk) == 1
         for: 5m
         labels: {severity: warning}
