@@ -23,7 +23,8 @@ func TestSummaryAddsUpTheCellsOfAFault(t *testing.T) {
 			ours: {duringStall(both(slow, slow)), both(quick, quick)}, stock: {both(harmed, harmed)},
 		}},
 		{cell: cells[1], results: map[string][]result{
-			ours: {both(traffic.Outcome{}, traffic.Outcome{Doubled: 1})}, stock: {both(harmed, slow)}, lastRelease: {both(slow, slow)},
+			ours:  {both(traffic.Outcome{}, traffic.Outcome{Doubled: 1})},
+			stock: {both(harmed, slow)}, lastRelease: {both(slow, slow)},
 		}},
 		{cell: cells[2], results: map[string][]result{ours: {both(harmed, quick)}}},
 	}))

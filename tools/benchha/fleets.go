@@ -87,7 +87,8 @@ func compareFleets(ctx context.Context, r *rig) error {
 			}
 		}
 		fmt.Printf("%s, with appendfsync %s:\n\n", r.title, fsync)
-		fmt.Println("| work | 1,000 requests/s | ÷ Valkey behind HAProxy | ÷ Valkey without a proxy | the same over the Unix socket |")
+		fmt.Println("| work | 1,000 requests/s | ÷ Valkey behind HAProxy | ÷ Valkey without a proxy |",
+			"the same over the Unix socket |")
 		fmt.Println("|---|--:|--:|--:|--:|")
 		for i, l := range fleetLoads {
 			fmt.Println(fleetRow(l.name, byLoad[i]))
