@@ -57,6 +57,20 @@ func TestIllPrimaryHandsOverOnlyToAServerThatIsBetterOff(t *testing.T) {
 	}
 }
 
+// TestReplicasWithoutMemoryDeposeNoPrimary has replicas that acknowledge nothing, as if the primary were cut off.
+func TestReplicasWithoutMemoryDeposeNoPrimary(t *testing.T) {
+	f := timed(t, 1, 1500*time.Millisecond, 1)
+	f.strand(f.primary(), 2*longFault)
+	for _, s := range f.Servers[1:] {
+		f.sicken(s, outlook.NoMemory, 2*longFault)
+	}
+	if moves := f.moves(2*longFault - time.Second); moves > 0 || f.check.failed != "" {
+		t.Fatalf("%s\n%d failovers. %s", f.Story(), moves, f.check.failed)
+	}
+	f.Run(longFault)
+	f.mustSettle(t)
+}
+
 func TestIllnessThatFollowsTheRoleMovesItOnce(t *testing.T) {
 	f := timed(t, 1, 1500*time.Millisecond, 1)
 	for n, step := range []struct {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"valkey/frontend/outlook"
 	"valkey/frontend/syncset"
 )
 
@@ -84,10 +85,10 @@ func (v *Situation) cannotCommit() bool {
 func (v *Situation) lacksMembers() bool { return v.Leads() && len(v.sound()) < v.Primary.Report.Min }
 
 // othersCouldServe reports whether an in-sync set could be formed without the primary. A server in a full sync does not
-// count: the primary evidently reaches it, and will serve again once the sync ends. Nor does the role
-// return to a server that has just stepped aside.
+// count: the primary evidently reaches it, and will serve again once the sync ends. One that is refused memory could
+// follow no other primary either. Nor does the role return to a server that has just stepped aside.
 func (v *Situation) othersCouldServe() bool {
-	ready := slices.DeleteFunc(v.spares(), func(s *Server) bool { return s.Copying })
+	ready := slices.DeleteFunc(v.spares(), func(s *Server) bool { return s.Copying || s.Illness == outlook.NoMemory })
 	mayLead := func(s *Server) bool { return v.Electable(s) && s.Report.Run != v.Unfit.Run }
 	return len(ready) > v.Primary.Report.Min && slices.ContainsFunc(ready, mayLead)
 }
