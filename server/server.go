@@ -179,7 +179,7 @@ func New(o Options) (*Server, error) {
 	s.users.Open(aclsync.Options{Config: c, Engine: s.engine, Log: s.log, Announce: s.primary.AnnounceUsers})
 	if err := s.strict.Open(strict.Options{
 		Config: c, Engine: s.engine, Storage: &s.storage, FS: s.fs, Log: s.log, RunID: s.facts.RunID,
-		Promote: s.promote, Introduce: s.replica.Introduce, Detach: s.replica.Detach, Running: s.runningSession,
+		Promote: s.promote, Link: &s.replica, Running: s.runningSession,
 		IsStarved: s.health.pulse.isStarved, IsDiskFull: s.health.isDiskFull,
 		Reconfigured: func() { s.changeMode(o.NoteMode) }, GuardMemory: s.heap.headroom.Guard,
 	}); err != nil {

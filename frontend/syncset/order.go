@@ -29,6 +29,8 @@ const (
 
 	// Detach tells a replica to stop reading its primary's stream for DetachFor, while a successor is chosen.
 	Detach Verb = "detach"
+	// Attach tells a replica whose report has Detached to return to its primary now, since the failover is over.
+	Attach Verb = "attach"
 	// Yield tells a server that the group no longer needs its last writes, so it may accept a full sync that lacks them.
 	Yield Verb = "yield"
 )
@@ -82,7 +84,8 @@ type Order struct {
 func (o Order) Command() []string { return []string{"SLAVEOF", "SYNC", o.String()} }
 
 // String is ask[:<hints>], named[:<hints>], claim:<number>, choose:<number>,<run>, lead:<set>, renew:<run>,
-// detach:<number> or yield:<position>. The hints are <lease>[,<silence>[,<advice>]], with times in milliseconds.
+// detach:<number>, attach or yield:<position>. The hints are <lease>[,<silence>[,<advice>]], with times in
+// milliseconds.
 func (o Order) String() string {
 	switch o.Verb {
 	case Claim:
@@ -126,7 +129,7 @@ func ParseOrder(word string) (Order, error) {
 	o := Order{Verb: Verb(verb)}
 	var err error
 	switch {
-	case word == string(Ask), word == string(Named):
+	case word == string(Ask), word == string(Named), word == string(Attach):
 	case (o.Verb == Ask || o.Verb == Named) && rest != "":
 		err = o.parseHints(rest)
 	case o.Verb == Claim:

@@ -79,6 +79,10 @@ type Report struct {
 	// Under an in-sync set, it is also set if the data is empty and its stream has never held a write.
 	Pristine bool
 
+	// Detached is set while the replica stays away from its primary on the order [Detach]. Releases up to 0.7.0 never set
+	// it, and do not know [Attach].
+	Detached bool
+
 	// Yields says that the server's release is new enough to understand the [Yield] order.
 	Yields bool
 
@@ -163,6 +167,9 @@ func (r Report) String() string {
 	if r.Pristine {
 		text += " pristine=true"
 	}
+	if r.Detached {
+		text += " detached=true"
+	}
 	// A replica outside the in-sync set chooses its own run id, so drop any that would make the report unparsable.
 	if slow := slices.DeleteFunc(slices.Clone(r.Slow), isNoToken); len(slow) > 0 {
 		text += " slow=" + strings.Join(slow, ",")
@@ -185,7 +192,7 @@ func ParseReport(text string) (Report, error) {
 		Run: f["run"], Data: f["data"], State: State(f["state"]),
 		Damaged: f["damaged"] == "true", Stopped: f["stopped"] == "true", Yields: f["yields"] == "true",
 		TakesHints: f["hints"] == "true", TakesChoice: f["choice"] == "true", Pristine: f["pristine"] == "true",
-		TakesSilence: f["silence"] == "true", TakesAdvice: f["advice"] == "true",
+		TakesSilence: f["silence"] == "true", TakesAdvice: f["advice"] == "true", Detached: f["detached"] == "true",
 	}
 	var errs [14]error
 	r.Min, errs[0] = strconv.Atoi(f["min"])

@@ -36,6 +36,7 @@ var (
 		"renew:r1":                  {Verb: Renew, Run: "r1"},
 		"lead:" + goldenSet:         {Verb: Lead, Set: sample},
 		"detach:1700000000000.ab.1": {Verb: Detach, Last: claim.Next()},
+		"attach":                    {Verb: Attach},
 		"yield:6.1.3@70":            {Verb: Yield, Stake: Position{Number{6, 1, 3}, 70}},
 	}
 )

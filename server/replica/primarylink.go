@@ -54,6 +54,10 @@ type primaryLink struct {
 	// leftMs is when the replica's rules (package core) last refused the primary's PSYNC reply or snapshot.
 	leftMs clock.Instant
 
+	// pause is nil unless the link was made by Detach. It dials once that has ended.
+	pause    context.Context
+	endPause context.CancelFunc
+
 	// client executes the stream. It is nil while there is no stream.
 	client *session.Client
 	// down is set when the latest stream has ended, at Replica.downMs.

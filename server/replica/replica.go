@@ -147,13 +147,25 @@ func (r *Replica) Detach(pause time.Duration) {
 	r.Log.Info().Msg("Leaving the primary's stream while the sentinels choose its successor")
 	r.Follow(r.primary.address, nil)
 	f := r.primary
+	f.pause, f.endPause = context.WithTimeout(f.ctx, pause)
 	r.running.Go(func() { // Wait waits for this goroutine, which ends with the link's ctx.
-		select {
-		case <-f.ctx.Done():
-		case <-time.After(pause):
+		<-f.pause.Done()
+		if f.ctx.Err() == nil {
 			f.run()
 		}
 	})
+}
+
+// IsDetached reports whether the pause of [Replica.Detach] still lasts.
+func (r *Replica) IsDetached() bool {
+	return r.primary != nil && r.primary.pause != nil && r.primary.pause.Err() == nil
+}
+
+// Attach ends that pause early.
+func (r *Replica) Attach() {
+	if r.IsDetached() {
+		r.primary.endPause()
+	}
 }
 
 // BeginLoaded is like Begin, for use at startup once the server has loaded its data. If that data came from the same

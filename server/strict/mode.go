@@ -23,6 +23,17 @@ import (
 	"valkey/server/strict/core"
 )
 
+// Link is a replica's link to its primary. On a primary its methods do nothing.
+type Link interface {
+	// Introduce tells the primary that this replica has entered strict mode under the given run id.
+	Introduce(run string)
+	// Detach closes the link, and waits for pause before reconnecting. IsDetached is true meanwhile, and Attach ends
+	// the wait.
+	Detach(pause time.Duration)
+	IsDetached() bool
+	Attach()
+}
+
 // Options are what a Mode needs.
 type Options struct {
 	Config  *configs.Config
@@ -31,14 +42,10 @@ type Options struct {
 	FS      vfs.FS
 	Log     *shell.Log
 	RunID   string
+	// Link is this server's link to its primary.
+	Link Link
 	// Promote makes a replica a primary, and calls Mode.Promoted.
 	Promote func()
-	// Introduce tells this replica's primary, if it has one, that it has entered strict mode under the given run id.
-	Introduce func(run string)
-
-	// Detach closes a replica's link to its primary, and waits for pause before reconnecting.
-	Detach func(pause time.Duration)
-
 	// Reconfigured is called after a CONFIG SET of min-sync-replicas.
 	Reconfigured func()
 	// Running returns the front port session whose command is being executed. It needs no lock.
@@ -140,7 +147,7 @@ func (m *Mode) configure() error {
 	}
 	if !m.on && n > 0 {
 		m.Storage.NoteStrict()
-		m.Introduce(m.history.Holder().Run)
+		m.Link.Introduce(m.history.Holder().Run)
 	}
 	m.on = n > 0
 	m.Begin()
@@ -391,10 +398,14 @@ func (m *Mode) Obey(o syncset.Order, mayLead bool) syncset.Report {
 		m.history.SetHolder(repl.Holder(m.rules.Identity()))
 	}
 	if m.rules.Detaches(o, m.data()) {
-		m.Detach(syncset.DetachFor)
+		m.Link.Detach(syncset.DetachFor)
+	} else if o.Verb == syncset.Attach {
+		m.Link.Attach()
 	}
 	m.Begin()
-	return m.dated(m.rules.Report(m.holdings(), m.now))
+	report := m.dated(m.rules.Report(m.holdings(), m.now))
+	report.Detached = m.Link.IsDetached()
+	return report
 }
 
 // rename updates the server's identity in m.rules from the replication history. The identity is the run id and the data

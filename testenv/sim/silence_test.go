@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"valkey/frontend/syncset"
 )
 
 const longFault = 4 * time.Second
@@ -65,6 +67,25 @@ func TestNoSingleFaultOutlastsTheRecoveryTime(t *testing.T) {
 					t.Errorf("%s of server %d holds clients for %v of %v. %s", fault, victim, pause, limit, f.check.failed)
 				}
 			}
+		}
+	}
+}
+
+// TestLateOrderToDetachIsTakenBack has the replicas get the order of a failover that has been given up, as they do
+// when they wake from a fault of all servers.
+func TestLateOrderToDetachIsTakenBack(t *testing.T) {
+	const within = 1500 * time.Millisecond
+	for seed := range uint64(4) {
+		f := timed(t, seed, within, 1)
+		p := f.primary()
+		for _, s := range f.Servers[1:] {
+			s.obey(syncset.Order{Verb: syncset.Detach, Last: s.last.place().Last.Number}.String())
+			if !s.isDetached() {
+				t.Fatalf("%s ignores the order", s.addr())
+			}
+		}
+		if pause := f.longestPause(longFault); pause > within/3 || f.primary() != p || f.check.failed != "" {
+			t.Fatalf("%s\nclients wait for %v, and %s leads. %s", f.Story(), pause, f.primary().addr(), f.check.failed)
 		}
 	}
 }

@@ -120,6 +120,8 @@ type strictProcess struct {
 
 	// recordAt is when the process got the last in-sync set record in its data.
 	recordAt time.Duration
+	// detachedUntil is the end of the last pause that the order Detach began.
+	detachedUntil time.Duration
 
 	// silentUnder is the last in-sync set during which a primary reported this process as silent or slow, or this process,
 	// as the primary, reported silent members.
@@ -284,6 +286,9 @@ func (s *server) obey(word string) string {
 	if s.linkUp && s.strict.rules.Detaches(o, s.last.place()) {
 		s.hangUp()
 		s.retryAt = s.w.Now + syncset.DetachFor
+		s.strict.detachedUntil = s.retryAt
+	} else if o.Verb == syncset.Attach && s.isDetached() {
+		s.retryAt = s.w.Now
 	}
 	if overlaps := s.logs && s.strict.rules.LeaseLeft(s.clock()) > 0; !overlaps {
 		s.sync()
@@ -298,12 +303,18 @@ func (s *server) obey(word string) string {
 	r.TakesAdvice = r.TakesAdvice && !s.strict.older
 	r.TakesChoice = r.TakesChoice && !s.strict.older
 	r.Pristine = r.Pristine && !s.strict.older
+	r.Detached = s.isDetached() && !s.strict.older
 	for _, o := range s.check.f.Servers {
 		if slices.Contains(r.Silent, o.run()) || slices.Contains(r.Slow, o.run()) || o == s && len(r.Silent) > 0 {
 			o.strict.silentUnder = r.Last.Number
 		}
 	}
 	return r.String()
+}
+
+// isDetached reports whether the order Detach is what the server's next dial waits for.
+func (s *server) isDetached() bool {
+	return s.retryAt == s.strict.detachedUntil && s.w.Now < s.retryAt
 }
 
 // date adds the times of the last write and the last absence to r.

@@ -20,7 +20,7 @@ import (
 const (
 	// plainLeaseMin is the shortest lease that is suggested without a recovery time.
 	plainLeaseMin = syncset.Lease / 5
-	// stalledPeriod replaces observe.ReportPeriod while a new in-sync set does not serve yet.
+	// stalledPeriod replaces observe.ReportPeriod while a new in-sync set does not serve yet, or a replica waits in vain.
 	stalledPeriod = 20 * time.Millisecond
 	// candidatePeriod replaces observe.ReportPeriod for the candidate of a switchover.
 	candidatePeriod = 4 * time.Millisecond
@@ -131,8 +131,17 @@ func (u *SetUpdater) orderFor(s *insync.Server) syncset.Order {
 		return syncset.Order{Verb: syncset.Renew, Run: s.Report.Run}
 	case o.MustYield(s) && !u.Judge.Fleet.Primary.Down():
 		return syncset.Order{Verb: syncset.Yield, Stake: s.Report.Stake}
+	case u.waitsInVain(s):
+		return syncset.Order{Verb: syncset.Attach}
 	}
 	return u.question(s)
+}
+
+// waitsInVain reports whether s has left its primary for a failover that has been given up. The order may even have
+// reached s only afterwards, if the fault held all servers up. Until s returns, the primary gets no lease.
+func (u *SetUpdater) waitsInVain(s *insync.Server) bool {
+	f := u.Judge.Fleet
+	return s.Report.Detached && f.Failover() == nil && !f.AgreedDown() && !f.Primary.Down()
 }
 
 // question returns an order that changes nothing and only asks s for its strict-mode report. The order's verb tells s
@@ -190,7 +199,7 @@ func (u *SetUpdater) period(s *insync.Server) time.Duration {
 	switch {
 	case fo != nil && fo.State == ledger.Promoting && fo.Way == ledger.Switchover && f.Same(s.Addr, fo.Candidate):
 		return candidatePeriod
-	case o.ChangedAt != 0 && f.Now < o.ChangedAt+stalledFor && (newcomer || !o.Leased()):
+	case o.ChangedAt != 0 && f.Now < o.ChangedAt+stalledFor && (newcomer || !o.Leased()), u.waitsInVain(s):
 		return stalledPeriod
 	case s == o.Primary && s.Report.TakesSilence:
 		return min(timers.Poll(f.Config.Timers().Silence()), observe.ReportPeriod)
