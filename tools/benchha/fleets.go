@@ -138,7 +138,7 @@ func (r *rig) fleetRates(ctx context.Context, fsync string) (all []rates, err er
 	}
 	proxy := r.newProcess()
 	// Linux divides the CPU among sessions first, and each of a fleet's processes has its own. In ours, HAProxy would
-	// share a part with the generator, and be slower by a sixth.
+	// share a part with the generator, which our front port does not.
 	proxy.child.Detached = true
 	r.server = newProcess(theirs.Servers[0].Port())
 	if err := r.startProxy(proxy, haproxyConfig, "haproxy", "-db", "-f"); err != nil {
