@@ -175,6 +175,7 @@ func TestRoleRestoresALostFleet(t *testing.T) {
 	s.hosts[1].run("echo /srv/offsite.rdb >/root/target; systemctl start valkey-ansible-backup")
 	await(t, time.Minute, "the sentinels record the backup", isRecorded)
 	docker(t, "cp", s.hosts[1].id+":/srv/offsite.rdb", s.dir)
+	s.wantFormerHomeKept(s.hosts[1])
 
 	for i, h := range s.hosts {
 		checkJournal(h.machine)
@@ -192,4 +193,23 @@ func TestRoleRestoresALostFleet(t *testing.T) {
 	s.vars.BackupSchedule = ""
 	s.apply("a run without backups", true)
 	s.hosts[1].want("systemctl is-active valkey-ansible-backup.timer || true", "inactive")
+}
+
+// wantFormerHomeKept gives a backup command the home that it had with release 0.7.0's role. It must keep that for as
+// long as its settings are there, and never get it back.
+func (s *site) wantFormerHomeKept(h host) {
+	s.t.Helper()
+	const settings = "/var/lib/valkey/.aws"
+	backUp := func(what string, changes bool, target string) string {
+		out := s.apply(what, changes)
+		h.run("rm -f /srv/*.rdb; systemctl start valkey-ansible-backup; test -s " + target)
+		return out
+	}
+	h.run("sed -i 's/HOME=~root //' /etc/default/valkey-ansible-backup; mkdir " + settings +
+		"; echo /srv/former.rdb >/var/lib/valkey/target")
+	wantTexts(s.t, backUp("a run with settings in the former home", false, "/srv/former.rdb"), "reads "+settings)
+	h.run("rmdir " + settings)
+	backUp("a run after they have moved", true, "/srv/offsite.rdb")
+	h.run("mkdir " + settings)
+	backUp("a run after the server has made new ones", false, "/srv/offsite.rdb")
 }
