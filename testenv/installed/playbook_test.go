@@ -45,6 +45,7 @@ type variables struct {
 	FrontPort        int               `json:"valkey_front_port,omitempty"`
 	Archive          string            `json:"valkey_archive,omitempty"`
 	ArchiveVariables map[string]string `json:"valkey_archive_environment,omitempty"`
+	ArchiveRecipient string            `json:"valkey_archive_recipient,omitempty"`
 	BackupSchedule   string            `json:"valkey_backup_schedule"`
 	BackupCommand    string            `json:"valkey_backup_command"`
 	PointInTime      int               `json:"valkey_point_in_time_seconds,omitempty"`

@@ -4,17 +4,27 @@ package installed
 
 import (
 	"strconv"
+	"strings"
 	"testing"
 
+	"filippo.io/age"
 	"github.com/redis/go-redis/v9"
+
+	"valkey/testenv/fakes3"
 )
 
 const confirmShards = "valkey_shards_confirm=true"
 
-// TestRoleShardsARunningFleet takes the steps of docs/guide/operate.md#add-shards.
+// TestRoleShardsARunningFleet takes the steps of docs/guide/operate.md#add-shards, with an encrypted archive.
 func TestRoleShardsARunningFleet(t *testing.T) {
 	s := newSite(t)
 	s.vars.Strict = true
+	identity, err := age.GenerateHybridIdentity()
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.vars.Archive, s.vars.ArchiveRecipient = "s3://"+fakes3.Bucket, identity.Recipient().String()
+	s.vars.ArchiveVariables = variablesFor(startS3(t, s.network))
 	l := beginLife(t, s)
 
 	s.vars.Cluster = true
@@ -37,10 +47,30 @@ func TestRoleShardsARunningFleet(t *testing.T) {
 	s.vars.Shards = 2
 	s.apply("a second shard", true, "-e", confirmShards)
 	s.wantOnAll("shard_slots:8192", "info", "cluster")
-	for i := range keys {
-		if got, err := client.Get(t.Context(), strconv.Itoa(i)).Int(); got != i || err != nil {
-			t.Fatalf("key %d has %d, %v", i, got, err)
+	wantAllKeys := func() {
+		for i := range keys {
+			if got, err := client.Get(t.Context(), strconv.Itoa(i)).Int(); got != i || err != nil {
+				t.Fatalf("key %d has %d, %v", i, got, err)
+			}
 		}
 	}
+	wantAllKeys()
 	s.apply("a run after that", false)
+
+	var seconds []string
+	for _, h := range s.hosts {
+		info := func() string { return s.ask(h, "info", "replication") }
+		if strings.Contains(info(), "role:master") {
+			seconds = append(seconds, awaitArchived(t, info))
+		}
+	}
+	for i := range keys {
+		if err := client.Del(t.Context(), strconv.Itoa(i)).Err(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	restore := "fleet-archive restore --yes --keys '[0-9]*' --at " + seconds[0]
+	s.hosts[4].run("cd $(mktemp -d); ! " + restore)
+	s.hosts[4].run("cd $(mktemp -d); echo " + identity.String() + " >key; " + restore + " --identity key")
+	wantAllKeys()
 }
