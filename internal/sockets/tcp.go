@@ -61,6 +61,12 @@ func Repetitions(fd int32) int {
 	return int(max(info.Probes, info.Retransmits))
 }
 
+// SetProbeInterval sets the pause after an unanswered probe of an idle TCP connection, in whole seconds.
+func SetProbeInterval(fd int32, d time.Duration) {
+	// A failure only keeps the former interval.
+	_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_KEEPINTVL, int(d/time.Second))
+}
+
 // lostProbes is how many probes, of a closed window or an idle connection, must be unanswered in a row. The last may be
 // on its way, and Linux answers only one in half a second.
 const lostProbes = 3

@@ -16,8 +16,8 @@ type stats struct {
 	pools [core.MetricCount]atomic.Int64
 
 	refused, switches atomic.Int64
-	// deadRelays counts the relayed connections that were closed because the server acknowledged nothing.
-	deadRelays atomic.Int64
+	// deadFlows counts the connections without pings that were closed because the server acknowledged nothing.
+	deadFlows atomic.Int64
 }
 
 // addRoutes registers the front port's HTTP endpoints with w.
@@ -69,7 +69,7 @@ func (f *port) metrics(web.Request) web.Reply {
 	m.Gauge("front_links", "Connections to servers that kept sessions share.", sum(core.Links))
 	m.Gauge("front_silent_links", "Links on which the primary does not answer.", sum(core.SilentLinks))
 	m.Counter("front_dead_links_total", "Connections to servers that were given up for their silence.",
-		sum(core.DeadLinks)+value(&s.deadRelays))
+		sum(core.DeadLinks)+value(&s.deadFlows))
 	m.Counter("front_primary_changes_total", "Changes of the primary's address.", value(&s.switches))
 	m.Counter("front_refused_clients_total", "New clients that were turned away.", value(&s.refused))
 	m.Counter("front_moved_sessions_total", "Times that a session has resumed on another process.", sum(core.Moved))

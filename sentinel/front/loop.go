@@ -34,6 +34,9 @@ type loop struct {
 	// rereads lists the sockets that may have input that epoll will not report, such as bytes buffered by TLS.
 	rereads   []*wire
 	acceptors []*acceptor
+	ownLinks  ownLinks
+	// watchWait is the time until ownLinks needs another turn.
+	watchWait time.Duration
 
 	pacer sockets.Pacer
 	// served counts the events of clients in this turn.
@@ -54,6 +57,7 @@ func newLoop(d *dispatcher, index int) (*loop, error) {
 	l := &loop{
 		poller: p, dispatcher: d, index: index, jobs: make(chan func(), handedMax),
 		input: make([]byte, core.LinkReadMax), started: time.Now(),
+		ownLinks: ownLinks{watcher: flowWatch{port: d.port}, byWire: map[*wire]*ownLink{}},
 	}
 	l.pool = core.NewPool(&poolShell{loop: l}, d.port.options.Name)
 	l.followRoute()
@@ -104,6 +108,7 @@ func (l *loop) run(ctx context.Context) {
 				a.accept()
 			}
 		}
+		l.watchWait = l.ownLinks.failForgotten()
 		l.pool.EndTurn()
 		now := time.Since(l.started)
 		l.pacer.End(now, now-l.pool.Now)
@@ -116,7 +121,7 @@ func (l *loop) patience() time.Duration {
 	if len(l.rereads) > 0 {
 		return 0
 	}
-	return l.pool.Patience()
+	return min(l.pool.Patience(), l.watchWait)
 }
 
 // dispatchAll serves the wires that have events in ready, and reports whether the loop was woken through poller.bell.

@@ -52,7 +52,10 @@ func (s *poolShell) DialLink(k *core.Link, how core.Dial) (cancel func()) {
 func (s *poolShell) DialOwn(o *core.OwnLink, from core.Entry) {
 	d, via := s.loop.dispatcher, s.loop.route
 	dial := func() (*wire, error) { return d.dialWire(via.ctx, via, core.Dial{From: from}, dialMax, nil) }
-	s.connect(o, dial, func(w *wire) { o.Connected(w) })
+	s.connect(o, dial, func(w *wire) {
+		s.loop.ownLinks.add(w, o, via)
+		o.Connected(w)
+	})
 }
 
 // serverLink is a core.Link or a core.OwnLink.

@@ -37,10 +37,8 @@ type end struct {
 	// events is the mask registered with epoll. With 0 the socket is unregistered, or epoll would report a hang-up for
 	// ever.
 	events uint32
-	// awaitsAck is set for a server's socket that may have undelivered bytes.
-	awaitsAck bool
-	// suspicion is nil unless that socket gets no acknowledgements.
-	suspicion *suspicion
+	// flow is used only for a server's socket.
+	flow
 	leaving
 	withholding
 }
@@ -59,7 +57,7 @@ type relay struct {
 
 	ends    map[int32]*end
 	sweptAt time.Time
-	watcher relayWatch
+	watcher flowWatch
 	buffer  [chunkBytes]byte
 }
 
@@ -68,7 +66,9 @@ func newRelay(f *port) (*relay, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &relay{poller: p, handed: make(chan *end, handedMax), port: f, ends: map[int32]*end{}}, nil
+	return &relay{
+		poller: p, handed: make(chan *end, handedMax), port: f, ends: map[int32]*end{}, watcher: flowWatch{port: f},
+	}, nil
 }
 
 // forward hands the sockets of client and server to the relay. It always closes the net.Conn server, and closes client

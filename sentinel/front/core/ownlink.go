@@ -7,7 +7,7 @@ import (
 )
 
 // OwnLink connects one session to its server over a dedicated connection. It is the [carrier] for a server that does
-// not support multiplexed links. Only TCP watches it.
+// not support multiplexed links. The shell watches it, and calls Fail if it is dead.
 type OwnLink struct {
 	// session is the session that uses this connection, or nil once it has stopped using it.
 	session *Session
