@@ -2,6 +2,7 @@ package insync
 
 import (
 	"slices"
+	"strconv"
 
 	"valkey/frontend/syncset"
 	"valkey/sentinel/ledger"
@@ -111,7 +112,8 @@ func (o *Owner) barToClaims() (w warning.Warning) {
 // originals explains a wait for members that run, and are left alone.
 func (o *Owner) originals() (w warning.Warning) {
 	if list := o.mentioned(func(s *observe.Server) bool { return s.MinSync > 0 }); len(list) > 0 {
-		return warning.SyncCopy.With(listed(list), o.fleet.Name)
+		at := o.fleet.Address()
+		return warning.SyncCopy.With(listed(list), o.fleet.Name, at.Host, strconv.Itoa(at.Port))
 	}
 	return w
 }
