@@ -51,6 +51,9 @@ func freezeData(t *testing.T) {
 		freeze(ownNames, "continued-dump", writeContinuedDump)
 		freeze(ownNames, "replaced", writeReplaced)
 	}
+	if isReleasedSince(t, "0.8.0") {
+		freeze(ownNames, "joined", writeJoined)
+	}
 	if !t.Failed() {
 		writeArchive(t, filepath.Join("released", *release+archiveSuffix), files)
 	}
@@ -163,6 +166,8 @@ type dataFolder struct {
 	dir    string
 	names  moduleNames
 	server *testenv.Server
+	// rewrites counts the calls of rewrite.
+	rewrites int
 }
 
 func newDataFolder(t *testing.T, names moduleNames) *dataFolder {
@@ -196,7 +201,8 @@ func (f *dataFolder) await(text string, command ...any) { awaitText(f.t, f.serve
 
 func (f *dataFolder) rewrite() {
 	f.run("BGREWRITEAOF")
-	f.await("aof_rewrites:1", "INFO", "persistence")
+	f.rewrites++
+	f.await(fmt.Sprint("aof_rewrites:", f.rewrites), "INFO", "persistence")
 	f.await("aof_rewrite_in_progress:0", "INFO", "persistence")
 }
 
