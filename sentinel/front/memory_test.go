@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"reflect"
 	"testing"
 
 	"github.com/rs/zerolog"
@@ -30,5 +31,22 @@ func TestMemoryPassesOverWhatItCannotUse(t *testing.T) {
 		if err := errors.Join(err, spoil()); err != nil || m.load(file).Group != "" {
 			t.Errorf("a file that is %s is used: %v", name, err)
 		}
+	}
+}
+
+// TestMemoryReadsAReleasedFile has the name and the content that release 0.8.0 writes.
+func TestMemoryReadsAReleasedFile(t *testing.T) {
+	const text = `{"group":"g","members":[{"id":"i","address":"c:1"}],"servers":["s:1"],"tls":true}`
+	folder := t.TempDir()
+	if err := os.WriteFile(filepath.Join(folder, "sentinels-18f3ffd95d270eb9.json"), []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	m := memory{folders: []string{folder}, log: zerolog.Nop()}
+	got := m.load(fileFor("m", []Address{{"a", 1}, {"b", 1}}))
+	want := checkin.Fleet{
+		Group: "g", Members: []checkin.Member{{ID: "i", Address: "c:1"}}, Servers: []string{"s:1"}, UsesTLS: true,
+	}
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v, want %+v", got, want)
 	}
 }
