@@ -70,7 +70,7 @@ func TestRoleShardsARunningFleet(t *testing.T) {
 		}
 	}
 	restore := "fleet-archive restore --yes --keys '[0-9]*' --at " + seconds[0]
-	s.hosts[4].run("cd $(mktemp -d); ! " + restore)
-	s.hosts[4].run("cd $(mktemp -d); echo " + identity.String() + " >key; " + restore + " --identity key")
+	s.hosts[1].run("cd $(mktemp -d); " + restore + " 2>&1 | grep -e --identity")
+	s.hosts[1].run("cd $(mktemp -d); echo " + identity.String() + " >key; " + restore + " --identity key")
 	wantAllKeys()
 }
