@@ -104,9 +104,9 @@ var (
 		"start them or mend the network to them; SENTINEL RESET forgets a former replica; SENTINEL FAILOVER ... FORCE "+
 			"continues without them, and may lose writes, or makes a copy of their files a fleet of its own")
 	SyncCopy = declare(blocks, "sync-copy", "the data seems to be a copy from <servers>, which run apart from this "+
-		"fleet and are left alone", "check which fleet these sentinels are meant to watch; SENTINEL FAILOVER <name> "+
-		"FORCE here makes the copy a fleet of its own, and does not touch them; if it is no copy and only the primary "+
-		"has moved, send them REPLICAOF <host> <port>")
+		"fleet and are left alone", "check which fleet these sentinels are meant to watch; if it is no copy and only its "+
+		"primary has moved, send them REPLICAOF <host> <port>; SENTINEL FAILOVER <name> FORCE here makes a copy a fleet "+
+		"of its own, and does not touch them")
 	SyncOtherGroup = declare(blocks, "sync-other-group", "<server> is a replica of <address>, which other sentinels "+
 		"lead under another name", "to make a copy a fleet of its own, stop that server, delete its replicaof line, send "+
 		"SENTINEL RESET to the original's sentinels, start it, and follow the next warning here")

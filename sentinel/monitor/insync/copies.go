@@ -113,7 +113,7 @@ func (o *Owner) barToClaims() (w warning.Warning) {
 func (o *Owner) originals() (w warning.Warning) {
 	if list := o.mentioned(func(s *observe.Server) bool { return s.MinSync > 0 }); len(list) > 0 {
 		at := o.fleet.Address()
-		return warning.SyncCopy.With(listed(list), o.fleet.Name, at.Host, strconv.Itoa(at.Port))
+		return warning.SyncCopy.With(listed(list), at.Host, strconv.Itoa(at.Port), o.fleet.Name)
 	}
 	return w
 }
