@@ -103,6 +103,20 @@ func TestAnOpenSlotSurvivesACrash(t *testing.T) {
 	}
 }
 
+func TestATakeoverSurvivesACrash(t *testing.T) {
+	t.Parallel()
+	c := testenv.StartCluster(t, 1, slices.Repeat([]testenv.Program{testenv.Ours}, 2))
+	primary, replica := c[0], c[1]
+	testenv.Linked(t, replica.Client(t))
+	primary.Kill()
+	replica.Order(t, "FAILOVER", "TAKEOVER")
+	replica.Kill()
+	replica.Restart(t, testenv.Ours)
+	if role := testenv.Info(t, replica.Client(t), "role"); role != "master" {
+		testenv.Mismatch(t, "the role after the crash", role, "master")
+	}
+}
+
 // pingBus sends the packets in before and then a ping from an unknown node, and reports whether a pong comes.
 func pingBus(t *testing.T, conn net.Conn, before ...[]byte) bool {
 	t.Helper()

@@ -14,8 +14,8 @@ type claims struct {
 	// lost holds the slots whose keys must be deleted once the server is not busy, or nil.
 	lost *topology.Slots
 
-	// taken is the serial number of the nodes-file Save that records the slots of the last atomic import. Writers wait for
-	// that save, because a node that restarts without it deletes the keys of those slots.
+	// taken is the serial number of the nodes-file Save that records the slots of the last atomic import or promotion.
+	// Writers wait for that save, because a node that restarts without it gives up the keys of those slots.
 	taken uint64
 }
 

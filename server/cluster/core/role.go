@@ -116,6 +116,7 @@ func (r *role) takeOver() {
 	invariant.Check(r.mayLead(), "cluster: a replica takes over in the middle of a load or a script")
 	r.promote()
 	n.moveSlots(old, n.myself)
+	n.claims.taken = n.Promised()
 }
 
 func (r *role) promote() {

@@ -292,6 +292,24 @@ func TestWritersWaitUntilImportedSlotsAreSaved(t *testing.T) {
 	}
 }
 
+func TestWritersWaitUntilAPromotionIsSaved(t *testing.T) {
+	for _, verb := range []topology.Verb{topology.Takeover, topology.ForceFailover} {
+		w := newCluster(t, 3)
+		heir := w.machines[3]
+		heir.order(topology.Order{Verb: verb})
+		for limitMs := w.ms + 500; heir.view.Myself.Replica && w.ms < limitMs; {
+			w.run(1)
+		}
+		if !heir.holds {
+			w.fail("the heir takes writes that a restart would give up")
+		}
+		w.awaitOwner(500, heir)
+		if heir.holds {
+			w.fail("the heir still holds its writers back")
+		}
+	}
+}
+
 // TestOnlyACrashIsHurried restarts a primary within the node timeout, after a clean exit or after a crash with crash
 // detection switched off. In neither case may an early election replace it.
 func TestOnlyACrashIsHurried(t *testing.T) {
