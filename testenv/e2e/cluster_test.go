@@ -103,14 +103,15 @@ func TestAnOpenSlotSurvivesACrash(t *testing.T) {
 	}
 }
 
-func TestATakeoverSurvivesACrash(t *testing.T) {
+func TestAPromotionSurvivesACrashAfterItsFirstWrite(t *testing.T) {
 	t.Parallel()
 	c := testenv.StartCluster(t, 1, slices.Repeat([]testenv.Program{testenv.Ours}, 2))
 	primary, replica := c[0], c[1]
 	testenv.Linked(t, replica.Client(t))
 	primary.Kill()
-	replica.Order(t, "FAILOVER", "TAKEOVER")
+	replies := replica.Client(t).Pipeline([]any{"CLUSTER", "FAILOVER", "TAKEOVER"}, []any{"SET", "key", "value"})
 	replica.Kill()
+	begins(t, replies, "[OK OK]")
 	replica.Restart(t, testenv.Ours)
 	if role := testenv.Info(t, replica.Client(t), "role"); role != "master" {
 		testenv.Mismatch(t, "the role after the crash", role, "master")

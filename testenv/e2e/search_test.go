@@ -228,6 +228,7 @@ func TestSearchDefinitionsConverge(t *testing.T) {
 	testenv.SamePlace(t, first.Client(t), replica.Client(t))
 	first.Kill()
 	replica.Order(t, "FAILOVER", "TAKEOVER")
+	replica.Order(t, "SAVECONFIG")
 	c.want(replica, "OK", "SAVE")
 	replica.Kill()
 	for _, n := range []*testenv.Node{second, third, replica, first} {

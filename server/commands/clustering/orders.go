@@ -153,14 +153,7 @@ func failover(c *engine.Call) error {
 		return nil
 	}
 	o.FromPrimary = c.Client.Replays
-	if o.Verb != topology.Takeover {
-		return order(c, o)
-	}
-	if err := routing.BusOf(c.Server).Order(o); err != nil {
-		return err
-	}
-	awaitSave(c) // After a crash, the node would otherwise follow the primary that the operator has given up.
-	return nil
+	return order(c, o)
 }
 
 func forget(c *engine.Call) error {

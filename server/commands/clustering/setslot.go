@@ -61,8 +61,6 @@ func setSlot(c *engine.Call) error {
 	case o.DryRun:
 		awaitReplicas(c, waitMs)
 	case o.Verb == topology.SlotImporting, o.Verb == topology.SlotMigrating:
-		// No key may move earlier. A target that restarts without this state deletes the keys it has received, and a source
-		// without it answers for keys that have left.
 		awaitSave(c)
 	default:
 		c.Reply.OK()
@@ -70,7 +68,9 @@ func setSlot(c *engine.Call) error {
 	return nil
 }
 
-// awaitSave replies OK once the node's role and slots are in the nodes file.
+// awaitSave delays the reply until the slot's importing or migrating state is in the nodes file, so that no key moves
+// earlier. A target that restarts without that state deletes the keys it has received, and a source without it answers
+// for keys that have left.
 func awaitSave(c *engine.Call) {
 	saved := routing.BusOf(c.Server).AwaitSave()
 	c.Client.Route.Replicated = false // Otherwise the command would run again when the wait ends.
