@@ -255,13 +255,13 @@ func (p *Primary) sendUsers() {
 	}
 }
 
-// SendOutOfBand sends one out-of-band message, the concatenation of parts, to the replicas that accept receipts
+// SendOutOfBand sends one out-of-band message, kind followed by body, to the replicas that accept receipts
 // (records of which session requests have run). The server's first message arrives before everything that is appended
 // to the replication stream from now on. Each later message arrives before everything appended since the end of the
 // last batch.
-func (p *Primary) SendOutOfBand(parts ...[]byte) {
+func (p *Primary) SendOutOfBand(kind, body []byte) {
 	p.openOutOfBand()
-	p.outOfBand.Add(parts...)
+	p.outOfBand.Add(kind, body)
 }
 
 // LendOutOfBand is SendOutOfBand for parts that never change, and so need no copy.

@@ -333,13 +333,16 @@ func TestRelayedEventAllocatesNothing(t *testing.T) {
 	n.listen("PSUBSCRIBE *")
 	next, key := n.replica().promote(keep.SlowRequest{}), []byte("k")
 	next.batch(func() {
-		next.stream = nil
-		allocations := testing.AllocsPerRun(10_000, func() {
+		const batches = 10_000
+		messages := 0
+		next.keeper.Protector.SendOutOfBand = func(_, _ []byte) { messages++ }
+		allocations := testing.AllocsPerRun(batches, func() {
 			next.Engine.Events.Publish(configs.NotifyString, "set", 0, key)
 			next.Engine.Effects.Propagate(true)
+			next.keeper.Protector.Flush()
 		})
-		if allocations > 0 || len(next.stream) == 0 {
-			t.Errorf("an event takes %v allocations, and %d messages are sent", allocations, len(next.stream))
+		if allocations > 0 || messages < batches {
+			t.Errorf("a batch with an event takes %v allocations, and %d messages are sent", allocations, messages)
 		}
 	})
 }

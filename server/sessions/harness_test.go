@@ -81,7 +81,7 @@ func newNode(t *testing.T) *node {
 	n.barrier = barrier.Attach(n.Engine)
 	n.conns.Open(&n.Engine.Front)
 	n.keeper.Open(sessions.Options{
-		Engine: n.Engine, Log: log, SendOutOfBand: n.sendOutOfBand, LendOutOfBand: n.sendOutOfBand,
+		Engine: n.Engine, Log: log, SendOutOfBand: n.sendOutOfBand, LendOutOfBand: n.lendOutOfBand,
 	})
 	return n
 }
@@ -98,7 +98,9 @@ func (n *node) serve() *node {
 	return n
 }
 
-func (n *node) sendOutOfBand(parts ...[]byte) {
+func (n *node) sendOutOfBand(kind, body []byte) { n.lendOutOfBand(kind, body) }
+
+func (n *node) lendOutOfBand(parts ...[]byte) {
 	message := slices.Concat(parts...)
 	n.outOfBandBytes += len(message)
 	n.stream = append(n.stream, sent{message: message})

@@ -18,9 +18,9 @@ import (
 type Options struct {
 	Engine *engine.Engine
 	Log    *shell.Log
-	// SendOutOfBand sends the concatenation of parts as one message to the replicas that accept receipts (records of which
-	// session requests have run). See repl.OutOfBandLog.Add.
-	SendOutOfBand func(parts ...[]byte)
+	// SendOutOfBand sends kind and body as one message to the replicas that accept receipts (records of which session
+	// requests have run). See repl.OutOfBandLog.Add. It runs for every batch, and a variadic list would go to the heap.
+	SendOutOfBand func(kind, body []byte)
 	// LendOutOfBand is SendOutOfBand for parts that never change, and so need no copy.
 	LendOutOfBand func(parts ...[]byte)
 }

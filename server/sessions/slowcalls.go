@@ -116,7 +116,7 @@ func (c *Protector) expireSlowCalls(nowMs clock.Instant, isReplica bool) (nextMs
 	s.list = nil
 	states.Set(s.refusing, false)
 	if c.isLeading() && !c.Engine.Busy() { // A script that has yielded may be the next slow call.
-		c.SendOutOfBand(typeSlowCalls)
+		c.SendOutOfBand(typeSlowCalls, nil)
 	}
 	return 0
 }
