@@ -134,11 +134,10 @@ func Lookup(name string) (*Directive, bool) {
 func (d *Directive) Has(flags Flag) bool { return d.Flags&flags == flags }
 
 // Default is the value that CONFIG GET shows if nothing sets another.
-func (d *Directive) Default() string {
-	var s Server
-	d.kind.reset(d.field(&s))
-	return d.get(&s)
-}
+func (d *Directive) Default() string { return d.get(sharedDefaults()) }
+
+// sharedDefaults must only be read. A Server is large, and each rewrite during a failover asks for many defaults.
+var sharedDefaults = sync.OnceValue(func() *Server { return new(Defaults()) })
 
 // field returns a pointer to the directive's field in s, or nil for a library's directive.
 func (d *Directive) field(s *Server) any {
