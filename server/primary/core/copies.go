@@ -19,6 +19,8 @@ type Copy struct {
 	Offset int64
 	// over is set once the snapshot has been written completely, or has failed.
 	over bool
+	// delivered counts the replicas that have been sent all of it. A quick one can be done before the end is reported.
+	delivered int
 }
 
 // Wants holds the properties of a snapshot on which replicas must agree in order to share it.
@@ -209,7 +211,7 @@ func (p *Primary) made(c *Copy, failed bool) {
 	if !c.ByFile && !failed {
 		p.note("The snapshot for a diskless sync is complete")
 		// Matched by Valkey's tests: the whole text.
-		p.note("Diskless rdb transfer, done reading from pipe, %d replicas still up.", p.waitFor(c))
+		p.note("Diskless rdb transfer, done reading from pipe, %d replicas still up.", p.waitFor(c)+c.delivered)
 		return // The replicas may not have been sent the whole snapshot yet; a Sent event follows for each.
 	}
 	for _, f := range p.followers {

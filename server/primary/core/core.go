@@ -115,6 +115,7 @@ func (p *Primary) secondsSince(ms clock.Instant) int64 { return p.now.SecondsSin
 // sent handles a replica that has been sent its whole snapshot. After a diskless snapshot, the replica finds the end by
 // comparing the last bytes received with the EOF mark, so the stream must wait until it acknowledges.
 func (p *Primary) sent(f *Follower) {
+	f.copy.delivered++
 	byFile := f.copy.ByFile
 	switch {
 	case !p.putOnline(f):
