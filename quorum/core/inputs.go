@@ -111,9 +111,7 @@ func (in Secret) happen(n *Node) { n.policy.Secret = bool(in) }
 type LinkUp struct{ ID, Addr string }
 
 func (in LinkUp) happen(n *Node) {
-	if p := n.table.Get(in.ID); p != nil {
-		p.Reached = in.Addr
-	}
+	n.table.Reach(in.ID, in.Addr)
 	if !n.life.Is(lifecycle.Switching) {
 		n.announce(in.ID, n.Announcement())
 	}

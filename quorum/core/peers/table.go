@@ -235,6 +235,18 @@ func (t *Table) Discover(c Contact) {
 	}
 }
 
+// Reach records that a peer has answered a dial at addr. A member is dialled from the roster, and may answer before
+// anything else has shown it, so it is added here: a link that stays up is not reported again.
+func (t *Table) Reach(id, addr string) {
+	p := t.Get(id)
+	if p == nil && t.Self.Roster.Has(id) {
+		p = t.add(id, addr, true)
+	}
+	if p != nil {
+		p.Reached = addr
+	}
+}
+
 // Forget drops a peer that is not a member, and ignores it until discovery shows it again.
 func (t *Table) Forget(id string) {
 	if t.Self.Roster.Has(id) {
