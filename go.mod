@@ -2,8 +2,8 @@ module valkey
 
 go 1.26.0
 
-// Earlier patches have known vulnerabilities in crypto/tls and net/http.
-toolchain go1.26.8
+// Earlier patches have known vulnerabilities in crypto/tls, crypto/x509 and net/http.
+toolchain go1.26.10
 
 // OpenSSL accepts certificates with negative serial numbers, and CA bundles contain some.
 godebug x509negativeserial=1
