@@ -109,7 +109,8 @@ func (o Outlook) String() string {
 	if o.FsyncLowerMs != 0 || o.FsyncUpperMs != 0 {
 		text += fmt.Sprintf(",fsync_lower_ms=%d,fsync_upper_ms=%d", o.FsyncLowerMs, o.FsyncUpperMs)
 	}
-	return text + o.Settings.item() + tagsItem("unreached", o.Reach.Unreached) + tagsItem("reached", o.Reach.Reached)
+	return text + o.Settings.item() + tagsItem("unreached", o.Reach.Unreached) + tagsItem("reached", o.Reach.Reached) +
+		tagsItem("refusals", o.Reach.Refusals)
 }
 
 // Parse reads what String writes. It skips what it does not understand, so that later releases can add to the list.
@@ -158,6 +159,8 @@ func Parse(text string) (o Outlook) {
 			o.Reach.Unreached = parseTags(value)
 		case "reached":
 			o.Reach.Reached = parseTags(value)
+		case "refusals":
+			o.Reach.Refusals = parseTags(value)
 		case "settings":
 			o.Settings = parseSettings(value)
 		}

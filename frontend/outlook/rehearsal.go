@@ -78,7 +78,12 @@ type Reach struct {
 	// Reached lists the servers that this sentinel could open new connections to, but that another sentinel reports as
 	// unreached.
 	Reached []string
+	// Refusals lists the servers that refuse a command of a promotion, each as a [Refusal].
+	Refusals []string
 }
+
+// Refusal is the item of Reach.Refusals that says that the server with runID refuses command.
+func Refusal(runID, command string) string { return Tag(runID) + ":" + command }
 
 // ReachMax limits the number of servers in each list of a Reach.
 const ReachMax = 512

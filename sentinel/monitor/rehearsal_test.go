@@ -227,18 +227,51 @@ func TestWhenARehearsalRuns(t *testing.T) {
 	rounds("the same among a hundred primaries", 2, func() {}, 15*time.Minute)
 }
 
+// obstacleAfter has two other sentinels report reach, and returns what then stands in the way of a failover.
+func (e *stage) obstacleAfter(reach outlook.Reach) string {
+	e.step(SetPrimary{Name: "m", Options: []Option{{Name: "quorum", Value: "2"}}})
+	for n := 2; n <= 3; n++ {
+		address := fmt.Sprintf("10.0.1.%d:26379", n)
+		e.live[address], e.infos["status "+address] = "PONG", "outlook "+outlook.Outlook{Reach: reach}.String()
+		e.step(HelloHeard{Payload: fmt.Sprintf("10.0.1.%d,26379,S%d,0,m,10.0.0.1,6379,0", n, n)})
+	}
+	e.advance(12 * time.Second)
+	return e.mon.watches["m"].diagnosis.losses().ofPrimary().String()
+}
+
+func TestASentinelThatCannotTryTheCommandsBelievesTheOthers(t *testing.T) {
+	const denied = "-NOPERM no permissions"
+	refusals := rehearsing(t, 1, script{"refuse " + serverB + " CONFIG": denied}).mon.Reach().Refusals
+	for name, c := range map[string]struct {
+		minReplicas int
+		answers     script
+		want        *warning.Kind
+	}{
+		"the only follower": {1, script{}, warning.NoNewLinks},
+		"the last choice":   {0, script{"refuse " + serverC + " CONFIG": denied}, warning.PromotionDenied},
+	} {
+		c.answers["visit "+serverB] = "i/o timeout"
+		e := rehearsing(t, c.minReplicas, c.answers)
+		reached, own := e.mon.Reach().Unreached, e.mon.Reach().Refusals
+		why := e.obstacleAfter(outlook.Reach{Reached: reached, Refusals: refusals})
+		if !strings.Contains(why, "["+c.want.Code+"]") {
+			t.Errorf("%s: the obstacle is %q", name, why)
+		}
+		if told := e.mon.Reach().Refusals; !slices.Equal(told, own) {
+			t.Errorf("%s: it repeats what it has heard: %q", name, told)
+		}
+		if why := e.obstacleAfter(outlook.Reach{Reached: reached}); why != "" {
+			t.Errorf("%s, once mended: %q", name, why)
+		}
+	}
+	if why := rehearsing(t, 1, nil).obstacleAfter(outlook.Reach{Refusals: refusals}); why != "" {
+		t.Errorf("its own test has passed, but the obstacle is %q", why)
+	}
+}
+
 func TestOneSentinelsGapIsNoObstacleIfTheOthersHaveNone(t *testing.T) {
 	e := rehearsing(t, 0, script{"visit " + serverB: "i/o timeout", "visit " + serverC: "i/o timeout"})
-	e.step(SetPrimary{Name: "m", Options: []Option{{Name: "quorum", Value: "2"}}})
-	others := func(reach outlook.Reach) string {
-		for n := 2; n <= 3; n++ {
-			address := fmt.Sprintf("10.0.1.%d:26379", n)
-			e.live[address], e.infos["status "+address] = "PONG", "outlook "+outlook.Outlook{Reach: reach}.String()
-			e.step(HelloHeard{Payload: fmt.Sprintf("10.0.1.%d,26379,S%d,0,m,10.0.0.1,6379,0", n, n)})
-		}
-		e.advance(12 * time.Second)
-		return e.mon.watches["m"].diagnosis.losses().ofPrimary().String()
-	}
+	others := e.obstacleAfter
 	replicas := e.mon.Reach().Unreached
 	if why := others(outlook.Reach{}); len(replicas) != 2 || !strings.Contains(why, "this sentinel cannot connect") {
 		t.Errorf("before the others have tried: %q, %q", replicas, why)

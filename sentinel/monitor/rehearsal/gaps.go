@@ -182,16 +182,39 @@ func (found *result) hasBrokenLink() bool {
 }
 
 // AddReach adds the rehearsal's findings to reach, which this sentinel reports to the others: the servers that it could
-// not use on a new connection, and those that it could use although another sentinel could not.
+// not use on a new connection, those that it could use although another sentinel could not, and the refused commands.
 func (r *Rehearsal) AddReach(reach *outlook.Reach) {
 	for s := range r.fleet.Servers {
-		switch found := r.resultOf(s); {
+		found := r.resultOf(s)
+		if found.refused.Found() {
+			reach.Refusals = append(reach.Refusals, outlook.Refusal(s.RunID, found.refused.Command))
+		}
+		switch {
 		case found.unreached.certain():
 			reach.Unreached = append(reach.Unreached, outlook.Tag(s.RunID))
 		case found.answersDispute:
 			reach.Reached = append(reach.Reached, outlook.Tag(s.RunID))
 		}
 	}
+}
+
+// refusalOf returns the command of a promotion that s refuses, or the zero Gap. A sentinel that cannot connect to s
+// cannot try the commands, so it takes the word of one that could: sentinels mostly share their user.
+func (r *Rehearsal) refusalOf(s *observe.Server) Gap {
+	own := r.resultOf(s)
+	if own.refused.Found() || !own.unreached.certain() {
+		return own.refused
+	}
+	for _, step := range slices.Concat(transactions, promotion) {
+		command := step.words[0]
+		isRefused := func(p *observe.Peer) bool {
+			return !p.Down() && slices.Contains(p.Reach.Refusals, outlook.Refusal(s.RunID, command))
+		}
+		if slices.ContainsFunc(r.fleet.Peers, isRefused) {
+			return Gap{To: s, Command: command, Kind: warning.Denied, Error: "as it does another sentinel's"}
+		}
+	}
+	return Gap{}
 }
 
 // wouldBeFoundDown reports whether a quorum of the sentinels could not reconnect to s after its promotion, which closes

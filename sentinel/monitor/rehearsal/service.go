@@ -47,8 +47,7 @@ func (r *Rehearsal) lacksFollowers(leader *observe.Server, lost Loss) warning.Wa
 // PassedOver returns why the sentinels would give up on candidate and try the next: it refuses the promotion, or they
 // could not reconnect to it afterwards.
 func (r *Rehearsal) PassedOver(candidate *observe.Server) (none warning.Warning) {
-	found := r.resultOf(candidate)
-	refused := found.refused
+	found, refused := r.resultOf(candidate), r.refusalOf(candidate)
 	// In strict mode the command that makes the server lead an in-sync set also promotes it, and needs only permission for
 	// `SLAVEOF`, with no transaction.
 	promotedBySet := r.owner.Promised() && refused.Command != "SLAVEOF"
@@ -181,7 +180,7 @@ func (r *Rehearsal) followingGap(s *classify.Server, leader *observe.Server) Gap
 	if leader.IsPrimary() {
 		return Gap{}
 	}
-	refused := r.resultOf(s.Server).refused
+	refused := r.refusalOf(s.Server)
 	// A server that refuses MULTI runs the commands after it one by one. Those were not rehearsed, but a report on strict
 	// mode shows that it accepts `SLAVEOF`.
 	obeysAnyway := refused.Command == "MULTI" && r.owner.Admits(s.Server)
@@ -208,7 +207,7 @@ func (r *Rehearsal) avoidance(s *observe.Server) observe.Avoidance {
 	if !s.Answers() || replicationFault(s) != "" || r.ownObstacle(s).Found() {
 		return observe.Unfit
 	}
-	switch refuses, isAlone := r.resultOf(s).refused.Found(), r.lacksFollowers(s, PrimaryLoss).Found(); {
+	switch refuses, isAlone := r.refusalOf(s).Found(), r.lacksFollowers(s, PrimaryLoss).Found(); {
 	case refuses && isAlone:
 		return observe.Unfit
 	case isAlone:
