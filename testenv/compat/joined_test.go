@@ -42,9 +42,6 @@ func awaitOneBase(t *testing.T, server *testenv.Server) {
 // TestReleasedHistoryIsJoined makes the server join a release's replaced AOFs. If it did not understand their marks, it
 // would drop the older one.
 func TestReleasedHistoryIsJoined(t *testing.T) {
-	if !isReleasedSince(t, "0.8.0") {
-		return
-	}
 	forEachServed(t, "*/joined/history", func(t *testing.T, server *testenv.Server, _ []step) {
 		awaitText(t, server, "aof_history_short:1", "INFO", "persistence")
 		succeed(t, server, stepsOf(roomForOneBase))
