@@ -74,6 +74,20 @@ func TestFormat1(t *testing.T) {
 	}
 }
 
+// TestEncryptedFormat1 reads what release 0.8.0 has stored with --recipient: one key in the base, and one in the log.
+func TestEncryptedFormat1(t *testing.T) {
+	r, _ := open(t, stored+"-encrypted")
+	must(t, r.Keys.Add(stored+"-encrypted.identity"))
+	must(t, r.Verify(t.Context(), Request{}))
+	choice, err := r.Choose(t.Context(), Request{})
+	must(t, err)
+	got, err := r.Dump(t.Context(), choice, nil, "")
+	must(t, err)
+	if users, err := r.Users(t.Context(), choice); got.Keys != 2 || !strings.HasPrefix(users, "user default on") {
+		t.Errorf("there are %d keys, and the users are %q: %v", got.Keys, users, err)
+	}
+}
+
 var goodTime = regexp.MustCompile(`nearest good times? (?:is|are) (\S+ \S+ \S+)`)
 
 func TestEachFaultIsNamed(t *testing.T) {
