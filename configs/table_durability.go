@@ -1,6 +1,6 @@
 package configs
 
-import "valkey/frontend/syncset"
+import "valkey/protocol/syncset"
 
 func snapshotTopic() topic {
 	return topic{title: "Snapshots", rows: []Directive{

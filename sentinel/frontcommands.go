@@ -7,7 +7,7 @@ import (
 
 	"valkey/frontend/command"
 	"valkey/frontend/session"
-	"valkey/sentinel/front/checkin"
+	"valkey/protocol/checkin"
 	"valkey/sentinel/frontports"
 	"valkey/sentinel/monitor"
 )

@@ -12,8 +12,8 @@ import (
 
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
+	"valkey/protocol/checkin"
 	"valkey/quorum"
-	"valkey/sentinel/front/checkin"
 	"valkey/sentinel/frontports"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor"

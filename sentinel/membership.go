@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"valkey/frontend/command"
-	"valkey/frontend/outlook"
 	"valkey/frontend/resp"
+	"valkey/protocol/outlook"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor"
 )

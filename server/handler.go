@@ -5,12 +5,12 @@ import (
 	"runtime/debug"
 
 	"valkey/configs"
-	"valkey/frontend/mux"
 	"valkey/frontend/netloop"
 	"valkey/frontend/netloop/flow"
 	"valkey/frontend/session"
 	"valkey/frontend/shell"
 	"valkey/internal/clock"
+	"valkey/protocol/mux"
 	"valkey/server/engine"
 	"valkey/server/engine/observe"
 	"valkey/server/sessions"

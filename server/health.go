@@ -5,10 +5,10 @@ import (
 	"sync/atomic"
 	"syscall"
 
-	"valkey/frontend/outlook"
 	"valkey/frontend/shell"
 	"valkey/internal/clock"
 	"valkey/internal/vfs"
+	"valkey/protocol/outlook"
 )
 
 const (

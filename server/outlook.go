@@ -1,9 +1,9 @@
 package server
 
 import (
-	"valkey/frontend/outlook"
 	"valkey/frontend/shell"
 	"valkey/internal/clock"
+	"valkey/protocol/outlook"
 	"valkey/server/engine/state"
 )
 

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"valkey/frontend/outlook"
+	"valkey/protocol/outlook"
 )
 
 // outlookFor runs commands, which must reply OK, and returns the outlook (the facts that predict failover problems)

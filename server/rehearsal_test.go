@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"valkey/frontend/outlook"
+	"valkey/protocol/outlook"
 	"valkey/testenv"
 )
 

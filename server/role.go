@@ -6,9 +6,9 @@ import (
 
 	"valkey/configs"
 	"valkey/frontend/session"
-	"valkey/frontend/syncset"
 	"valkey/internal/clock"
 	"valkey/internal/invariant"
+	"valkey/protocol/syncset"
 	"valkey/server/engine"
 	"valkey/server/engine/observe"
 	"valkey/server/primary/core"

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"valkey/frontend/session"
-	"valkey/frontend/syncset"
 	"valkey/internal/clock"
+	"valkey/protocol/syncset"
 	"valkey/server/engine/waiting"
 	"valkey/server/primary/core"
 )

@@ -12,7 +12,7 @@ import (
 	"valkey/cli/remote"
 	"valkey/cli/sentinels"
 	"valkey/configs"
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 )
 
 // silenceMax is how long a primary may be silent before the sentinels are asked again. It stamps every second.

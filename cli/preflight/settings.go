@@ -6,7 +6,7 @@ import (
 
 	"valkey/cli/remote"
 	"valkey/configs"
-	"valkey/frontend/outlook"
+	"valkey/protocol/outlook"
 )
 
 // VitalSettings are the directives in which a difference breaks slot moves, or a promise to clients.

@@ -11,8 +11,8 @@ import (
 	"valkey/cli/remote"
 	"valkey/cli/retry"
 	"valkey/cli/sentinels"
-	"valkey/frontend/shardlist"
 	"valkey/internal/slot"
+	"valkey/protocol/shardlist"
 )
 
 // adviceOnAbsentShard ends the errors about a shard that a task needs and does not find.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"valkey/frontend/outlook"
+	"valkey/protocol/outlook"
 )
 
 // A certificate is due for renewal during the last 1/renewalParts of its lifetime, but at most renewalMax before it

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"valkey/frontend/outlook"
+	"valkey/protocol/outlook"
 )
 
 func TestExpiry(t *testing.T) {

@@ -3,10 +3,10 @@ package netloop
 import (
 	"errors"
 
-	"valkey/frontend/mux"
 	"valkey/frontend/netloop/flow"
 	"valkey/internal/clock"
 	"valkey/internal/invariant"
+	"valkey/protocol/mux"
 )
 
 // Handler executes the requests that the loops receive. With several loops its methods are called from several

@@ -8,8 +8,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"valkey/frontend/mux"
 	"valkey/internal/sockets"
+	"valkey/protocol/mux"
 )
 
 // link is a connection from a front port that carries other connections as streams (package mux). Its Conn reads and

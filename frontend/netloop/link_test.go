@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"valkey/frontend/mux"
 	"valkey/frontend/resp"
+	"valkey/protocol/mux"
 )
 
 // frontPort plays the proxy's end of a link, a socket that multiplexes many client connections.

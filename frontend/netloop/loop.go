@@ -6,11 +6,11 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"valkey/frontend/mux"
 	"valkey/internal/bytequeue"
 	"valkey/internal/clock"
 	"valkey/internal/invariant"
 	"valkey/internal/sockets"
+	"valkey/protocol/mux"
 )
 
 // Loop is an event loop: one goroutine that serves a subset of the connections.

@@ -1,6 +1,6 @@
 package netloop
 
-import "valkey/frontend/mux"
+import "valkey/protocol/mux"
 
 // This file is the server's part in the migration of streams (package mux). The handler sees nothing of it.
 

@@ -5,8 +5,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"valkey/frontend/mux"
 	"valkey/internal/bytequeue"
+	"valkey/protocol/mux"
 )
 
 // stream stands in for the socket of a client connection that a front port (proxy) multiplexes with others over one

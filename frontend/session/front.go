@@ -7,9 +7,9 @@ import (
 	"valkey/configs"
 	"valkey/frontend/acl"
 	"valkey/frontend/command"
-	"valkey/frontend/outlook"
 	"valkey/frontend/resp"
 	"valkey/internal/clock"
+	"valkey/protocol/outlook"
 )
 
 // Front is a server's client-facing state: its clients, users, subscriptions and statistics. The data engine and the

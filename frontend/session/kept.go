@@ -3,8 +3,8 @@ package session
 import (
 	"net/netip"
 
-	"valkey/frontend/keep"
 	"valkey/internal/clock"
+	"valkey/protocol/keep"
 )
 
 // Kept is the state of a client whose session a front port keeps from one primary to the next; see package keep.

@@ -6,8 +6,8 @@ import (
 	"strconv"
 
 	"valkey/frontend/acl"
-	"valkey/frontend/keep"
 	"valkey/frontend/resp"
+	"valkey/protocol/keep"
 )
 
 // KeptState returns the requests that rebuild a front port client's session on another server. That server checks them

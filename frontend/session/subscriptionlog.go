@@ -1,6 +1,6 @@
 package session
 
-import "valkey/frontend/keep"
+import "valkey/protocol/keep"
 
 // SubscriptionLog records the changes of a kept session's subscriptions, for a keep.Delta. It stops by itself when the
 // last subscription ends, since the front port may then get a plain state at any time, and when it is too long to send.

@@ -1,10 +1,10 @@
 package shell
 
 import (
-	"valkey/frontend/keep"
 	"valkey/frontend/netloop"
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
+	"valkey/protocol/keep"
 )
 
 // announce must be called before n bytes of output from w are sent. For a kept session (one that a proxy can move

@@ -14,10 +14,10 @@ import (
 	"valkey/frontend/acl"
 	"valkey/frontend/certs"
 	"valkey/frontend/netloop"
-	"valkey/frontend/outlook"
 	"valkey/frontend/session"
 	"valkey/internal/vfs"
 	"valkey/internal/wake"
+	"valkey/protocol/outlook"
 )
 
 // Certificates holds the server's TLS configuration, for incoming and outgoing connections. The methods need the

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"valkey/internal/hosts"
-	"valkey/sentinel/front/checkin"
+	"valkey/protocol/checkin"
 )
 
 // allegiance decides which group of sentinels a front port follows, and so whom it asks and believes. An address proves

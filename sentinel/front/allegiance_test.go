@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"valkey/sentinel/front/checkin"
+	"valkey/protocol/checkin"
 	"valkey/sentinel/link"
 )
 

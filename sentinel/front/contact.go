@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"valkey/sentinel/front/checkin"
+	"valkey/protocol/checkin"
 )
 
 // contact is how a front port stands with its sentinels. The follower publishes a new one on each tick.

@@ -15,7 +15,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"valkey/internal/names"
-	"valkey/sentinel/front/checkin"
+	"valkey/protocol/checkin"
 	"valkey/sentinel/front/core"
 	"valkey/sentinel/link"
 )

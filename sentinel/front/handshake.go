@@ -10,8 +10,8 @@ import (
 	"net"
 	"time"
 
-	"valkey/frontend/keep"
 	"valkey/frontend/resp"
+	"valkey/protocol/keep"
 	"valkey/sentinel/front/core"
 )
 

@@ -15,7 +15,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"valkey/internal/vfs"
-	"valkey/sentinel/front/checkin"
+	"valkey/protocol/checkin"
 )
 
 // memory keeps the learned fleet over a restart. A goroutine of its own writes, so that no failover waits for a disk.

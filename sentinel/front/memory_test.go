@@ -9,7 +9,7 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"valkey/sentinel/front/checkin"
+	"valkey/protocol/checkin"
 )
 
 func TestMemoryPassesOverWhatItCannotUse(t *testing.T) {

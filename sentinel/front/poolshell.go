@@ -6,7 +6,7 @@ import (
 	"net/netip"
 	"time"
 
-	"valkey/frontend/keep"
+	"valkey/protocol/keep"
 	"valkey/sentinel/front/core"
 )
 

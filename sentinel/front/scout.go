@@ -14,9 +14,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"valkey/frontend/outlook"
 	"valkey/frontend/resp"
-	"valkey/sentinel/front/checkin"
+	"valkey/protocol/checkin"
+	"valkey/protocol/outlook"
 	"valkey/sentinel/front/core"
 )
 

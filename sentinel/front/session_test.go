@@ -11,8 +11,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"valkey/frontend/keep"
 	"valkey/frontend/resp"
+	"valkey/protocol/keep"
 	"valkey/sentinel/front/core"
 	"valkey/testenv"
 )

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"valkey/internal/hosts"
-	"valkey/sentinel/front/checkin"
+	"valkey/protocol/checkin"
 	"valkey/sentinel/warning"
 )
 

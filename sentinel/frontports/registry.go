@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"valkey/sentinel/front/checkin"
+	"valkey/protocol/checkin"
 )
 
 const (

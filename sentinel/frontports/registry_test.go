@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"valkey/sentinel/front/checkin"
+	"valkey/protocol/checkin"
 )
 
 var (

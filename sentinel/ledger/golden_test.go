@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"valkey/frontend/syncset"
 	"valkey/internal/golden"
+	"valkey/protocol/syncset"
 )
 
 // The samples in this file are fixed: internal/golden holds their bytes. A new field gets a new sample.

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"valkey/frontend/shardlist"
 	"valkey/internal/invariant"
+	"valkey/protocol/shardlist"
 )
 
 // State is the step that a failover has reached.

@@ -3,7 +3,7 @@ package ledger
 import (
 	"slices"
 
-	"valkey/frontend/shardlist"
+	"valkey/protocol/shardlist"
 )
 
 // whatShard is the [Decision.What] of a Members record.

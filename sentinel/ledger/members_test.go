@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"valkey/frontend/shardlist"
+	"valkey/protocol/shardlist"
 )
 
 var goldenShard = shardlist.Shard{

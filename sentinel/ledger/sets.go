@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 )
 
 // roundMax bounds the Round of a number that a [Claim] proposes or builds on, so that the ledger cannot overflow when

@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"sync"
 
-	"valkey/frontend/outlook"
 	"valkey/frontend/resp"
+	"valkey/protocol/outlook"
 )
 
 var (

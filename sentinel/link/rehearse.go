@@ -9,10 +9,10 @@ import (
 	"strconv"
 	"time"
 
-	"valkey/frontend/outlook"
 	"valkey/frontend/resp"
 	"valkey/internal/names"
 	"valkey/internal/sockets"
+	"valkey/protocol/outlook"
 )
 
 var errSilence = errors.New(outlook.Silence)

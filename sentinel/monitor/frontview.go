@@ -4,7 +4,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"valkey/frontend/outlook"
+	"valkey/protocol/outlook"
 	"valkey/sentinel/ledger"
 )
 

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"valkey/frontend/shardlist"
+	"valkey/protocol/shardlist"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor/members"
 )

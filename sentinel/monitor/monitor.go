@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"valkey/frontend/syncset"
 	"valkey/internal/invariant"
+	"valkey/protocol/syncset"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor/classify"
 	"valkey/sentinel/monitor/env"

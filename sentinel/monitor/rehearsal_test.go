@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"valkey/frontend/outlook"
+	"valkey/protocol/outlook"
 	"valkey/sentinel/warning"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"valkey/frontend/outlook"
+	"valkey/protocol/outlook"
 	"valkey/sentinel/monitor/env"
 )
 

@@ -12,8 +12,8 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
-	"valkey/frontend/outlook"
-	"valkey/frontend/shardlist"
+	"valkey/protocol/outlook"
+	"valkey/protocol/shardlist"
 	"valkey/sentinel/ledger"
 )
 

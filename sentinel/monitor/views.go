@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"valkey/frontend/outlook"
 	"valkey/internal/hosts"
+	"valkey/protocol/outlook"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor/observe"
 	"valkey/sentinel/warning"

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 )
 
 // A replica's timestamps say when writes have reached it. While it was down or cut off, its primary may have taken

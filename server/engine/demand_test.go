@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"valkey/frontend/outlook"
 	"valkey/frontend/session"
+	"valkey/protocol/outlook"
 	"valkey/server/commands/families"
 	"valkey/server/engine"
 	"valkey/server/engine/enginetest"

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"valkey/frontend/session"
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 )
 
 // The interfaces in this file, together with session.Host, are the services that commands need from the process around

@@ -1,7 +1,7 @@
 package engine
 
 import (
-	"valkey/frontend/outlook"
+	"valkey/protocol/outlook"
 	"valkey/server/engine/state"
 	"valkey/store"
 )

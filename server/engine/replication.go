@@ -1,10 +1,10 @@
 package engine
 
 import (
-	"valkey/frontend/outlook"
 	"valkey/frontend/session"
-	"valkey/frontend/syncset"
 	"valkey/internal/hosts"
+	"valkey/protocol/outlook"
+	"valkey/protocol/syncset"
 )
 
 // Receipts holds the statistics of receipts: the records with which, in strict mode, a session kept by a front port

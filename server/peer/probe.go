@@ -7,11 +7,11 @@ import (
 	"strings"
 	"time"
 
-	"valkey/frontend/outlook"
 	"valkey/frontend/resp"
 	"valkey/frontend/shell"
 	"valkey/internal/names"
 	"valkey/internal/sockets"
+	"valkey/protocol/outlook"
 )
 
 const (

@@ -7,8 +7,8 @@ import (
 	"math"
 
 	"valkey/configs"
-	"valkey/frontend/outlook"
 	"valkey/internal/vfs"
+	"valkey/protocol/outlook"
 	"valkey/server/repl"
 	rule "valkey/server/setaside/core"
 	"valkey/server/snapshot"

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 	"valkey/server/repl"
 	rule "valkey/server/setaside/core"
 )

@@ -2,7 +2,7 @@ package repl
 
 import (
 	"valkey/frontend/resp"
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 )
 
 // Holder is the server's identity in strict mode: the run id of the process and the data id. Both change when data is

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"valkey/frontend/resp"
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 )
 
 // underASet returns the history of a primary that has made one write under an in-sync set.

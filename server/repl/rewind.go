@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"slices"
 
-	"valkey/frontend/syncset"
 	"valkey/internal/invariant"
+	"valkey/protocol/syncset"
 )
 
 // After a failover, a server may have stream bytes that the new primary lacks, such as the PINGs of a stalled primary.

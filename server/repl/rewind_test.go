@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"valkey/frontend/resp"
-	"valkey/frontend/syncset"
 	"valkey/internal/golden"
+	"valkey/protocol/syncset"
 )
 
 func appendAll(h *History, db int, commands ...string) {

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 )
 
 // RewindCapability is the prefix of the REPLCONF capability that carries a RewindRange. Other primaries ignore it.

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"valkey/frontend/resp"
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 )
 
 // Stamp dates the writes that follow it in the stream, and says how far each archive has come. A strict primary that

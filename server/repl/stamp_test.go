@@ -4,7 +4,7 @@ import (
 	"reflect"
 	"testing"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 )
 
 func TestRunOfStamps(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 	"valkey/server/persist"
 	"valkey/server/repl"
 	"valkey/server/repl/link"

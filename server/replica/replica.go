@@ -10,9 +10,9 @@ import (
 
 	"valkey/configs"
 	"valkey/frontend/shell"
-	"valkey/frontend/syncset"
 	"valkey/internal/clock"
 	"valkey/internal/names"
+	"valkey/protocol/syncset"
 	"valkey/server/engine"
 	"valkey/server/engine/state"
 	"valkey/server/persist"

@@ -5,10 +5,10 @@ import (
 	"cmp"
 	"encoding/json"
 
-	"valkey/frontend/keep"
 	"valkey/frontend/netloop"
 	"valkey/frontend/session"
 	"valkey/frontend/shell"
+	"valkey/protocol/keep"
 )
 
 // Kept sessions get random client ids from idMin up to idEnd, so that each can keep its id on another server. The range

@@ -2,10 +2,10 @@ package sessions
 
 import (
 	"valkey/frontend/command"
-	"valkey/frontend/keep"
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
 	"valkey/internal/clock"
+	"valkey/protocol/keep"
 	"valkey/server/commands/replication"
 	"valkey/server/engine"
 	"valkey/server/engine/effects"

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"valkey/configs"
-	"valkey/frontend/keep"
 	"valkey/frontend/session"
+	"valkey/protocol/keep"
 	"valkey/server/engine"
 	"valkey/server/engine/enginetest"
 )

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strconv"
 
-	"valkey/frontend/keep"
 	"valkey/frontend/netloop"
 	"valkey/frontend/session"
 	"valkey/internal/clock"
+	"valkey/protocol/keep"
 )
 
 // arrival is a session from a front port that is still in its handshake. It implements session.Arrival.

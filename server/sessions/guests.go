@@ -1,11 +1,11 @@
 package sessions
 
 import (
-	"valkey/frontend/keep"
 	"valkey/frontend/netloop"
 	"valkey/frontend/session"
 	"valkey/frontend/shell"
 	"valkey/internal/clock"
+	"valkey/protocol/keep"
 )
 
 // guests are the connections that have been let in beyond maxclients. If only a front port sees its link break, its

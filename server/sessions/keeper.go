@@ -3,10 +3,10 @@ package sessions
 import (
 	"math/rand/v2"
 
-	"valkey/frontend/keep"
 	"valkey/frontend/session"
 	"valkey/frontend/shell"
 	"valkey/internal/clock"
+	"valkey/protocol/keep"
 	"valkey/server/commands/replication"
 	"valkey/server/engine"
 	"valkey/server/engine/observe"

@@ -4,8 +4,8 @@ import (
 	"encoding/binary"
 	"math"
 
-	"valkey/frontend/keep"
 	"valkey/frontend/session"
+	"valkey/protocol/keep"
 	"valkey/server/engine"
 )
 

@@ -1,8 +1,8 @@
 package sessions
 
 import (
-	"valkey/frontend/keep"
 	"valkey/frontend/resp"
+	"valkey/protocol/keep"
 	"valkey/server/engine/effects"
 	"valkey/server/engine/state"
 	"valkey/server/repl"

@@ -3,11 +3,11 @@ package sessions
 import (
 	"slices"
 
-	"valkey/frontend/keep"
 	"valkey/frontend/netloop"
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
 	"valkey/internal/clock"
+	"valkey/protocol/keep"
 	"valkey/server/sessions/receipts"
 )
 

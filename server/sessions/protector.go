@@ -4,9 +4,9 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"valkey/frontend/keep"
 	"valkey/frontend/session"
 	"valkey/internal/clock"
+	"valkey/protocol/keep"
 	"valkey/server/engine"
 	"valkey/server/engine/change"
 	"valkey/server/engine/observe"

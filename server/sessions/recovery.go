@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"valkey/frontend/command"
-	"valkey/frontend/keep"
 	"valkey/frontend/session"
+	"valkey/protocol/keep"
 	"valkey/server/sessions/receipts"
 )
 

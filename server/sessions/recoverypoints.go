@@ -3,10 +3,10 @@ package sessions
 import (
 	"cmp"
 
-	"valkey/frontend/keep"
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
 	"valkey/internal/clock"
+	"valkey/protocol/keep"
 	"valkey/server/sessions/receipts"
 )
 

@@ -7,9 +7,9 @@ import (
 	"crypto/sha256"
 	"crypto/subtle"
 
-	"valkey/frontend/keep"
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
+	"valkey/protocol/keep"
 	"valkey/server/sessions/receipts"
 )
 

@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"valkey/frontend/keep"
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
+	"valkey/protocol/keep"
 	"valkey/server/strict/barrier"
 )
 

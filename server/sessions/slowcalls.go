@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"valkey/frontend/command"
-	"valkey/frontend/keep"
 	"valkey/frontend/session"
 	"valkey/internal/clock"
+	"valkey/protocol/keep"
 	"valkey/server/engine"
 	"valkey/server/engine/state"
 )

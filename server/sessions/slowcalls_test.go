@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"valkey/frontend/keep"
+	"valkey/protocol/keep"
 	"valkey/server/engine"
 )
 

@@ -4,8 +4,8 @@ import (
 	"encoding/hex"
 
 	"valkey/frontend/command"
-	"valkey/frontend/keep"
 	"valkey/frontend/session"
+	"valkey/protocol/keep"
 	"valkey/server/engine"
 	"valkey/server/engine/state"
 	"valkey/server/sessions/receipts"

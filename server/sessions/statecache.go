@@ -1,8 +1,8 @@
 package sessions
 
 import (
-	"valkey/frontend/keep"
 	"valkey/frontend/session"
+	"valkey/protocol/keep"
 	"valkey/server/sessions/receipts"
 )
 

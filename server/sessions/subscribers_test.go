@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"valkey/configs"
-	"valkey/frontend/keep"
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
+	"valkey/protocol/keep"
 )
 
 // channels returns count names, each behind a space.

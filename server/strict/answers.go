@@ -6,8 +6,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"valkey/frontend/syncset"
 	"valkey/frontend/timers"
+	"valkey/protocol/syncset"
 	"valkey/server/repl"
 	"valkey/server/repl/link"
 	"valkey/server/strict/core"

@@ -9,7 +9,7 @@ import (
 
 	"valkey/frontend/netloop"
 	"valkey/frontend/session"
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 	"valkey/server/engine"
 	"valkey/server/repl/link"
 	"valkey/server/strict/core"

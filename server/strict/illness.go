@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"valkey/frontend/outlook"
 	"valkey/frontend/session"
+	"valkey/protocol/outlook"
 )
 
 // illnessWarningPeriod keeps an illness that comes and goes from filling the log.

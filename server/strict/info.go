@@ -3,7 +3,7 @@ package strict
 import (
 	"strings"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 	"valkey/server/engine"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 	"valkey/server/repl"
 	"valkey/server/repl/link"
 	"valkey/server/strict/core"

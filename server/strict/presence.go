@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"valkey/frontend/shell"
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 )
 
 // filesAge returns how long ago the data files were last changed, or 0 if there are none. Before they are loaded, that

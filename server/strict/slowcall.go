@@ -3,7 +3,7 @@ package strict
 import (
 	"time"
 
-	"valkey/frontend/keep"
+	"valkey/protocol/keep"
 	"valkey/server/engine"
 )
 

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"time"
 
-	"valkey/frontend/keep"
 	"valkey/frontend/timers"
+	"valkey/protocol/keep"
 	"valkey/server/strict/core"
 )
 

@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"testing"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 	"valkey/testenv"
 	"valkey/testenv/ha"
 )

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"syscall"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 	"valkey/testenv/ha"
 	"valkey/testenv/lab"
 )

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 	"valkey/testenv"
 )
 

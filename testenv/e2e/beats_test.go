@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 	"valkey/server/repl/link"
 	"valkey/server/strict/core"
 	"valkey/testenv"

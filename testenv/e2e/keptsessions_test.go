@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"valkey/frontend/keep"
+	"valkey/protocol/keep"
 	"valkey/testenv"
 )
 

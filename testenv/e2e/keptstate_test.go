@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"valkey/frontend/keep"
+	"valkey/protocol/keep"
 	"valkey/testenv"
 )
 

@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"valkey/frontend/outlook"
-	"valkey/frontend/syncset"
 	"valkey/frontend/timers"
+	"valkey/protocol/outlook"
+	"valkey/protocol/syncset"
 	"valkey/testenv"
 	"valkey/testenv/proxy"
 )

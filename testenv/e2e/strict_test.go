@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 	"valkey/testenv"
 	"valkey/testenv/proxy"
 )

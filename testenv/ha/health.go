@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 	"valkey/testenv"
 	"valkey/testenv/traffic"
 )

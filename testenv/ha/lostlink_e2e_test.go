@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"valkey/frontend/keep"
-	"valkey/frontend/mux"
 	"valkey/frontend/resp"
+	"valkey/protocol/keep"
+	"valkey/protocol/mux"
 	"valkey/testenv"
 	"valkey/testenv/ha"
 )

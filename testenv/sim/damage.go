@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"valkey/frontend/resp"
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 	"valkey/sentinel/warning"
 	"valkey/server/aof"
 	"valkey/server/repl"

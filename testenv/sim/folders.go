@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 )
 
 // Faults that copy, restore or replace the data folders of a strict fleet's servers.

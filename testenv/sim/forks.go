@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor"
 	"valkey/sentinel/warning"

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"valkey/frontend/outlook"
+	"valkey/protocol/outlook"
 )
 
 // moves runs the fleet for the duration span, and counts how often another server becomes the primary.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"valkey/frontend/outlook"
+	"valkey/protocol/outlook"
 	"valkey/quorum/core"
 	"valkey/sentinel/admission"
 	"valkey/sentinel/ledger"

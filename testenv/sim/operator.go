@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 	"valkey/quorum/core"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor"

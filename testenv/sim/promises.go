@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 	"valkey/sentinel/ledger"
 )
 

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"valkey/frontend/session"
-	"valkey/frontend/syncset"
 	"valkey/internal/clock"
+	"valkey/protocol/syncset"
 	primary "valkey/server/primary/core"
 	"valkey/server/repl"
 	replica "valkey/server/replica/core"

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"valkey/frontend/outlook"
+	"valkey/protocol/outlook"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor"
 	persist "valkey/server/persist/core"

@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"slices"
 
-	"valkey/frontend/keep"
 	"valkey/frontend/resp"
+	"valkey/protocol/keep"
 	"valkey/server/sessions/receipts"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"valkey/frontend/keep"
+	"valkey/protocol/keep"
 )
 
 // The clients of kept sessions, and their checks. The checks know what each server has executed on which data, and

@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"valkey/frontend/mux"
+	"valkey/protocol/mux"
 	"valkey/server/sessions/receipts"
 )
 

@@ -3,7 +3,7 @@ package sim
 import (
 	"time"
 
-	"valkey/frontend/keep"
+	"valkey/protocol/keep"
 	"valkey/server/sessions/receipts"
 )
 

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strconv"
 
-	"valkey/frontend/keep"
 	"valkey/frontend/resp"
+	"valkey/protocol/keep"
 	primary "valkey/server/primary/core"
 	"valkey/server/sessions/receipts"
 )

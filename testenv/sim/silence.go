@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"valkey/frontend/outlook"
 	"valkey/frontend/timers"
+	"valkey/protocol/outlook"
 	"valkey/server/repl"
 	strict "valkey/server/strict/core"
 )

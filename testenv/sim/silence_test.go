@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 )
 
 const longFault = 4 * time.Second

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 	"valkey/sentinel/ledger"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"time"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor"
 )

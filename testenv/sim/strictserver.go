@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 	primary "valkey/server/primary/core"
 	"valkey/server/repl"
 	strict "valkey/server/strict/core"

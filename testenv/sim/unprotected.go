@@ -3,7 +3,7 @@ package sim
 import (
 	"slices"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 	strict "valkey/server/strict/core"
 )
 

@@ -20,7 +20,8 @@ var codeName = regexp.MustCompile(`\.[A-Z]\w*$|(^|/)\w+\.\w+\.\w+$`)
 
 // ownFolders lists the repository's top-level folders. A path in a document that begins with one is taken to be ours.
 var ownFolders = []string{
-	".ci", "cli", "cmd", "configs", "dist", "docs", "frontend", "internal", "quorum", "sentinel", "server", "store",
+	".ci", "cli", "cmd", "configs", "dist", "docs", "frontend", "frontport", "internal", "protocol", "quorum",
+	"sentinel", "server", "store",
 	"testenv", "tools",
 }
 

@@ -38,11 +38,11 @@ type room struct {
 var anyRoom = []string{
 	"internal/invariant", "internal/double", "internal/glob", "internal/hosts", "internal/integer", "internal/slot",
 	"internal/splitmix", "internal/textfile", "internal/wake", "internal/golden", "internal/crmath", "internal/searched",
-	"internal/clock", "frontend/syncset", "frontend/outlook", "frontend/keep", "frontend/netloop/flow",
-	"frontend/mux", "frontend/timers", "internal/bytequeue", "frontend/shardlist", "frontend/rejoin",
+	"internal/clock", "protocol/syncset", "protocol/outlook", "protocol/keep", "frontend/netloop/flow",
+	"protocol/mux", "frontend/timers", "internal/bytequeue", "protocol/shardlist", "frontend/rejoin",
 }
 
-// controlPlane and dataPlane must not import each other. They share only frontend, configs and testenv.
+// controlPlane and dataPlane must not import each other. They share only frontend, protocol, configs and testenv.
 var (
 	controlPlane = []string{"quorum", "sentinel"}
 	dataPlane    = []string{"store", "server"}
@@ -120,14 +120,14 @@ var rooms = []room{
 	{path: "internal/names", floor: 1, may: []string{"internal/identity"}},
 	{path: "internal/sockets", floor: 0, may: []string{}},
 	{path: "frontend/resp", floor: 0, may: []string{}, pure: true},
-	{path: "frontend/mux", floor: 0, may: []string{}, pure: true},
-	{path: "frontend/outlook", floor: 0, may: []string{}, pure: true},
+	{path: "protocol/mux", floor: 0, may: []string{}, pure: true},
+	{path: "protocol/outlook", floor: 0, may: []string{}, pure: true},
 	{path: "frontend/rejoin", floor: 0, may: []string{}, pure: true},
 	{path: "frontend/timers", floor: 0, may: []string{}, pure: true},
-	{path: "frontend/shardlist", floor: 0, may: []string{}, pure: true},
-	{path: "frontend/syncset", floor: 0, may: []string{}, pure: true},
+	{path: "protocol/shardlist", floor: 0, may: []string{}, pure: true},
+	{path: "protocol/syncset", floor: 0, may: []string{}, pure: true},
 
-	{path: "frontend/keep", floor: 1, may: []string{"frontend/resp"}, pure: true},
+	{path: "protocol/keep", floor: 1, may: []string{"frontend/resp"}, pure: true},
 	{path: "frontend/netloop/flow", floor: 1, may: []string{}, pure: true},
 	{path: "frontend/command", floor: 1, may: []string{"frontend/resp"}, pure: true},
 	{path: "configs", floor: 1, may: []string{"frontend/resp", "internal/vfs"}},
@@ -163,10 +163,10 @@ var rooms = []room{
 	{path: "sentinel/monitor", floor: 2, may: monitorStages, pure: true},
 	{path: "sentinel/link", floor: 3, may: []string{"frontend/resp", "internal/names", "internal/sockets"}},
 	{path: "sentinel/front/core", floor: 2, may: []string{"frontend/resp"}, pure: true},
-	{path: "sentinel/front/checkin", floor: 1, may: []string{}, pure: true},
-	{path: "sentinel/frontports", floor: 2, may: []string{"sentinel/front/checkin", "sentinel/warning"}, pure: true},
+	{path: "protocol/checkin", floor: 1, may: []string{}, pure: true},
+	{path: "sentinel/frontports", floor: 2, may: []string{"protocol/checkin", "sentinel/warning"}, pure: true},
 	{path: "sentinel/front", floor: 6, may: []string{
-		"sentinel/front/checkin", "internal/vfs",
+		"protocol/checkin", "internal/vfs",
 		"sentinel/front/core", "sentinel/link", "frontend/resp", "frontend/web", "internal/names", "internal/sockets",
 	}},
 	{path: "sentinel/front/reload", floor: 7, may: []string{"sentinel/front"}},
@@ -185,7 +185,7 @@ var rooms = []room{
 	}},
 	{path: "quorum", floor: 5, may: []string{"quorum/core", "quorum/core/wire", "internal/vfs", "internal/memnet"}},
 	{path: "server/aof", floor: 3, may: []string{
-		"store/...", "frontend/resp", "frontend/syncset", "internal/vfs", "internal/datafile",
+		"store/...", "frontend/resp", "protocol/syncset", "internal/vfs", "internal/datafile",
 	}},
 	{path: "server/lua", floor: 3, may: []string{}, pure: true},
 	{path: "server/search/offheap", floor: 0, may: []string{}, pure: true},
@@ -296,7 +296,7 @@ var rooms = []room{
 	{path: "cli/remote", floor: 4, may: []string{"cli/client", "cli/retry", "cli/sentinels", "frontend/resp"}},
 	{path: "cli/keycompare", floor: 4, may: []string{"cli/client", "cli/remote", "cli/sentinels", "frontend/resp"}},
 	{path: "cli/preflight", floor: 4, may: []string{
-		"cli/client", "cli/remote", "cli/report", "cli/sentinels", "configs", "frontend/outlook", "frontend/resp",
+		"cli/client", "cli/remote", "cli/report", "cli/sentinels", "configs", "protocol/outlook", "frontend/resp",
 	}},
 	{path: "cli/upgradecheck", floor: 4, may: []string{
 		"cli/options", "cli/remote", "cli/sentinels", "configs", "frontend/resp", "internal/upgrade", "internal/vfs",

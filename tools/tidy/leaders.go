@@ -9,7 +9,7 @@ import (
 // leaderMakers lists the types whose values make a server the primary, each with the only file of the monitor that may
 // build one. Those files get their choice of server from the gate "May this server lead?" of ARCHITECTURE.md.
 var leaderMakers = []struct{ pkg, name, file string }{
-	{"frontend/syncset", "Set", "sentinel/monitor/insync/gate.go"},
+	{"protocol/syncset", "Set", "sentinel/monitor/insync/gate.go"},
 	{"sentinel/ledger", "Issue", "sentinel/monitor/insync/owner.go"},
 	{"sentinel/ledger", "Candidate", "sentinel/monitor/failover/promotion.go"},
 }

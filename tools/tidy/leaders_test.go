@@ -7,13 +7,13 @@ func TestLeaders(t *testing.T) {
 		{"begun by the gate", checkLeaders, `
 -- sentinel/monitor/insync/gate.go --
 package insync
-import "valkey/frontend/syncset"
+import "valkey/protocol/syncset"
 var x = syncset.Set{Members: nil}
 `, nil},
 		{"begun elsewhere", checkLeaders, `
 -- sentinel/monitor/a.go --
 package monitor
-import "valkey/frontend/syncset"
+import "valkey/protocol/syncset"
 var x = syncset.Set{Members: nil}
 `, []string{"sentinel/monitor/a.go:3: a Set chooses a primary, which is left to sentinel/monitor/insync/gate.go"}},
 	})

@@ -2,9 +2,9 @@ package clients
 
 import (
 	"valkey/frontend/command"
-	"valkey/frontend/outlook"
 	"valkey/frontend/session"
 	"valkey/internal/identity"
+	"valkey/protocol/outlook"
 )
 
 // Quit is the command QUIT.

@@ -1,6 +1,6 @@
 package report
 
-import "valkey/frontend/outlook"
+import "valkey/protocol/outlook"
 
 // Clients is the section about connections.
 func (r *Reading) Clients() Section {

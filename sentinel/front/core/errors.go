@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"valkey/frontend/keep"
 	"valkey/frontend/resp"
+	"valkey/protocol/keep"
 )
 
 // ErrNoSessions means that the primary does not support kept sessions.

@@ -5,7 +5,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"valkey/frontend/keep"
+	"valkey/protocol/keep"
 )
 
 // exit ends a session, and then its client's connection.

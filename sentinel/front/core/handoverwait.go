@@ -3,7 +3,7 @@ package core
 import (
 	"time"
 
-	"valkey/frontend/keep"
+	"valkey/protocol/keep"
 )
 
 // handOverWait is the state of a live session whose server the sentinels no longer name, while it waits for that former

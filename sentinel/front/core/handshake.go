@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"slices"
 
-	"valkey/frontend/keep"
 	"valkey/frontend/resp"
+	"valkey/protocol/keep"
 )
 
 // handshake is the state of a session's KEEPSESSION handshake with a server. Package keep defines the protocol.

@@ -3,7 +3,7 @@ package core
 import (
 	"time"
 
-	"valkey/frontend/mux"
+	"valkey/protocol/mux"
 )
 
 // Limits of kept sessions, which the front port carries over from one primary to the next. See also keep.CarriedMax.

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"valkey/frontend/keep"
-	"valkey/frontend/mux"
+	"valkey/protocol/keep"
+	"valkey/protocol/mux"
 )
 
 // Link is a connection to a server that carries many sessions, each as a stream (package mux). Streams may be

@@ -1,7 +1,7 @@
 package core
 
 import (
-	"valkey/frontend/mux"
+	"valkey/protocol/mux"
 )
 
 // linkKey identifies a shared link within a loop. Sessions share a link only if their keys are equal.

@@ -1,8 +1,8 @@
 package core
 
 import (
-	"valkey/frontend/keep"
-	"valkey/frontend/mux"
+	"valkey/protocol/keep"
+	"valkey/protocol/mux"
 )
 
 // This file is the front port's part in the migration of streams (package mux).

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"io"
 
-	"valkey/frontend/keep"
+	"valkey/protocol/keep"
 )
 
 // reroute reacts to a change of primary. A session without a server starts over with the new primary, and a live one

@@ -1,7 +1,7 @@
 package core
 
 import (
-	"valkey/frontend/keep"
+	"valkey/protocol/keep"
 )
 
 // mover reconnects to the new primary the sessions whose clients are not waiting for a reply. It starts only a few

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"valkey/frontend/keep"
-	"valkey/frontend/mux"
+	"valkey/protocol/keep"
+	"valkey/protocol/mux"
 )
 
 // cut lets TCP get no acknowledgement on the present link, until the pool has noticed.

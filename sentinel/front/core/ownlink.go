@@ -3,7 +3,7 @@ package core
 import (
 	"time"
 
-	"valkey/frontend/keep"
+	"valkey/protocol/keep"
 )
 
 // OwnLink connects one session to its server over a dedicated connection. It is the [carrier] for a server that does

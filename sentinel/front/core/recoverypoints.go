@@ -3,7 +3,7 @@ package core
 import (
 	"time"
 
-	"valkey/frontend/keep"
+	"valkey/protocol/keep"
 )
 
 // recoveryPoints confirms a server's recovery points to it, so that it can free the replies and receipts that it keeps

@@ -1,9 +1,9 @@
 package core
 
 import (
-	"valkey/frontend/keep"
-	"valkey/frontend/mux"
 	"valkey/internal/bytequeue"
+	"valkey/protocol/keep"
+	"valkey/protocol/mux"
 )
 
 // replies passes a server's output on to the client, and bounds how much of it the session buffers.

@@ -1,8 +1,8 @@
 package core
 
 import (
-	"valkey/frontend/keep"
 	"valkey/internal/bytequeue"
+	"valkey/protocol/keep"
 )
 
 // requests buffers a client's input, and knows which of it servers have seen. Its unread bytes have yet to be sent. Its

@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"valkey/frontend/keep"
-	"valkey/frontend/mux"
 	"valkey/frontend/timers"
+	"valkey/protocol/keep"
+	"valkey/protocol/mux"
 )
 
 // socket is a Client or a LinkSocket, whose other end the test plays.

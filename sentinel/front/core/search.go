@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"valkey/frontend/keep"
+	"valkey/protocol/keep"
 )
 
 // search is the state of a session that is looking for a server: its first, or the next.

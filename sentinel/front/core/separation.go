@@ -3,7 +3,7 @@ package core
 import (
 	"time"
 
-	"valkey/frontend/keep"
+	"valkey/protocol/keep"
 )
 
 // separation keeps sessions from sharing links on a path that drops some packets for good, usually the large ones. Such

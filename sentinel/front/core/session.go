@@ -6,7 +6,7 @@ import (
 	"net/netip"
 	"time"
 
-	"valkey/frontend/keep"
+	"valkey/protocol/keep"
 )
 
 // Session is a client connection that survives a change of primary. The package comment lists its phases. It forwards

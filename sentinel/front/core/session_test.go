@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"valkey/frontend/keep"
-	"valkey/frontend/mux"
+	"valkey/protocol/keep"
+	"valkey/protocol/mux"
 )
 
 func TestRecoveryRepeatsOnlyWhatHasNotRun(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"valkey/frontend/keep"
+	"valkey/protocol/keep"
 )
 
 // stall is the state of a live session that can send nothing, because its link is unreachable or its stream is

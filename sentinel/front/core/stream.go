@@ -3,8 +3,8 @@ package core
 import (
 	"time"
 
-	"valkey/frontend/keep"
-	"valkey/frontend/mux"
+	"valkey/protocol/keep"
+	"valkey/protocol/mux"
 )
 
 // stream carries one session's traffic on a connection that many sessions share.

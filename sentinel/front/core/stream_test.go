@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"valkey/frontend/keep"
-	"valkey/frontend/mux"
+	"valkey/protocol/keep"
+	"valkey/protocol/mux"
 )
 
 func TestCreditOfAnIdleSessionWaits(t *testing.T) {

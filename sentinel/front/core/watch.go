@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"valkey/frontend/keep"
-	"valkey/frontend/mux"
+	"valkey/protocol/keep"
+	"valkey/protocol/mux"
 )
 
 // watch finds out whether a link is dead. Silence alone does not show that, since a busy server is silent too, and so

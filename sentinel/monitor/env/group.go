@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"time"
 
-	"valkey/frontend/outlook"
+	"valkey/protocol/outlook"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/warning"
 )

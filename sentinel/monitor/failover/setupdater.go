@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"valkey/frontend/syncset"
 	"valkey/frontend/timers"
+	"valkey/protocol/syncset"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor/classify"
 	"valkey/sentinel/monitor/env"

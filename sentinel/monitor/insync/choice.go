@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor/observe"
 )

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/warning"
 )

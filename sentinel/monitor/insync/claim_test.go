@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 	"valkey/sentinel/warning"
 )
 

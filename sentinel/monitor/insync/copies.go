@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strconv"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor/classify"
 	"valkey/sentinel/monitor/observe"

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 )
 
 // holds reports whether s has all the data that the member m had: it answers, and is the same process or has kept m's

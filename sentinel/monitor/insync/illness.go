@@ -3,7 +3,7 @@ package insync
 import (
 	"slices"
 
-	"valkey/frontend/outlook"
+	"valkey/protocol/outlook"
 	"valkey/sentinel/monitor/observe"
 	"valkey/sentinel/warning"
 )

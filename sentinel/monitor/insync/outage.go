@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"valkey/frontend/outlook"
-	"valkey/frontend/syncset"
+	"valkey/protocol/outlook"
+	"valkey/protocol/syncset"
 )
 
 // retryMin is the least time that a new primary keeps its role if, like the primary it replaced, it is reachable but

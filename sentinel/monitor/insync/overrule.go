@@ -3,7 +3,7 @@ package insync
 import (
 	"slices"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 )
 
 // overrule disqualifies the servers whose in-sync sets have the highest numbers, but belong to a history that has been

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strconv"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 	"valkey/sentinel/monitor/observe"
 	"valkey/sentinel/warning"
 )

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"valkey/frontend/outlook"
-	"valkey/frontend/syncset"
+	"valkey/protocol/outlook"
+	"valkey/protocol/syncset"
 	"valkey/sentinel/ledger"
 )
 

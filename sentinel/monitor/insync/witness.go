@@ -3,7 +3,7 @@ package insync
 import (
 	"cmp"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 	"valkey/sentinel/ledger"
 )
 

@@ -6,7 +6,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"valkey/frontend/shardlist"
+	"valkey/protocol/shardlist"
 	"valkey/sentinel/monitor/observe"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"valkey/frontend/shardlist"
+	"valkey/protocol/shardlist"
 	"valkey/sentinel/monitor/env"
 	"valkey/sentinel/monitor/observe"
 )

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
-	"valkey/frontend/shardlist"
-	"valkey/frontend/syncset"
 	"valkey/internal/slot"
+	"valkey/protocol/shardlist"
+	"valkey/protocol/syncset"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor/observe"
 	"valkey/sentinel/monitor/verdict"

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"valkey/frontend/outlook"
+	"valkey/protocol/outlook"
 )
 
 // Illness returns what a strict server's liveness connection has lately shown, and how long that had lasted by then.

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"valkey/frontend/syncset"
 	"valkey/internal/hosts"
+	"valkey/protocol/syncset"
 	"valkey/sentinel/ledger"
 )
 

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"valkey/frontend/outlook"
+	"valkey/protocol/outlook"
 	"valkey/sentinel/monitor/env"
 	"valkey/sentinel/warning"
 )

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"valkey/frontend/outlook"
 	"valkey/frontend/timers"
+	"valkey/protocol/outlook"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor/env"
 	"valkey/sentinel/warning"

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"valkey/frontend/outlook"
-	"valkey/frontend/syncset"
+	"valkey/protocol/outlook"
+	"valkey/protocol/syncset"
 )
 
 // Profile is the part of Info that is used only for warnings and preferences, and never for safety.

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"time"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 	"valkey/sentinel/monitor/env"
 )
 

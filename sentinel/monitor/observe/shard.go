@@ -3,8 +3,8 @@ package observe
 import (
 	"strings"
 
-	"valkey/frontend/shardlist"
 	"valkey/internal/slot"
+	"valkey/protocol/shardlist"
 )
 
 // Shard is what a server's INFO says of its part in a strict cluster. It is zero for any other server.

@@ -3,7 +3,7 @@ package observe
 import (
 	"testing"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 )
 
 // Info.Stopping, a primary's request for a successor, must be cleared when INFO no longer has its line. Otherwise the

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"valkey/frontend/outlook"
+	"valkey/protocol/outlook"
 	"valkey/sentinel/monitor/env"
 	"valkey/sentinel/monitor/observe"
 )

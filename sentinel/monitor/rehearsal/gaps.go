@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"valkey/frontend/outlook"
+	"valkey/protocol/outlook"
 	"valkey/sentinel/monitor/observe"
 	"valkey/sentinel/warning"
 )

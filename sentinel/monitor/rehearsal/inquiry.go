@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"valkey/frontend/outlook"
+	"valkey/protocol/outlook"
 	"valkey/sentinel/monitor/observe"
 	"valkey/sentinel/warning"
 )

@@ -18,7 +18,7 @@ import (
 	"slices"
 	"time"
 
-	"valkey/frontend/outlook"
+	"valkey/protocol/outlook"
 	"valkey/sentinel/monitor/classify"
 	"valkey/sentinel/monitor/env"
 	"valkey/sentinel/monitor/insync"

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strconv"
 
-	"valkey/frontend/outlook"
+	"valkey/protocol/outlook"
 	"valkey/sentinel/monitor/classify"
 	"valkey/sentinel/monitor/observe"
 	"valkey/sentinel/warning"

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"valkey/frontend/outlook"
+	"valkey/protocol/outlook"
 	"valkey/sentinel/monitor/env"
 	"valkey/sentinel/monitor/observe"
 	"valkey/sentinel/warning"

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"valkey/frontend/outlook"
+	"valkey/protocol/outlook"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor/insync"
 	"valkey/sentinel/monitor/observe"

@@ -3,8 +3,8 @@ package core
 import (
 	"hash/fnv"
 
-	"valkey/frontend/shardlist"
 	"valkey/internal/clock"
+	"valkey/protocol/shardlist"
 	"valkey/server/cluster/slotmap"
 	"valkey/server/cluster/wire"
 )

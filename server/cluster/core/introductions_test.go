@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"valkey/frontend/shardlist"
+	"valkey/protocol/shardlist"
 	"valkey/server/cluster/core"
 	"valkey/server/cluster/topology"
 )

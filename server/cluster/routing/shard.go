@@ -1,8 +1,8 @@
 package routing
 
 import (
-	"valkey/frontend/shardlist"
 	"valkey/internal/slot"
+	"valkey/protocol/shardlist"
 	"valkey/server/cluster/slotmap"
 	"valkey/server/engine"
 )

@@ -10,10 +10,10 @@ import (
 	"sync"
 
 	"valkey/configs"
-	"valkey/frontend/shardlist"
 	"valkey/frontend/shell"
 	"valkey/internal/clock"
 	"valkey/internal/slot"
+	"valkey/protocol/shardlist"
 	"valkey/server/cluster/core"
 	"valkey/server/cluster/routing"
 	"valkey/server/cluster/slotjob"

@@ -6,10 +6,10 @@ import (
 	"strings"
 	"testing"
 
-	"valkey/frontend/syncset"
 	"valkey/internal/clock"
 	"valkey/internal/golden"
 	"valkey/internal/slot"
+	"valkey/protocol/syncset"
 	"valkey/server/cluster/slotmap"
 )
 

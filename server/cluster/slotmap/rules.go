@@ -1,9 +1,9 @@
 package slotmap
 
 import (
-	"valkey/frontend/syncset"
 	"valkey/internal/clock"
 	"valkey/internal/slot"
+	"valkey/protocol/syncset"
 )
 
 // Now is the input to the rules: the current time, and the server's state in strict mode.

@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"strings"
 
-	"valkey/frontend/syncset"
 	"valkey/internal/slot"
+	"valkey/protocol/syncset"
 	"valkey/server/cluster/slotjob"
 	"valkey/server/cluster/slotmap"
 	"valkey/server/cluster/topology"

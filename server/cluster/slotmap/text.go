@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
-	"valkey/frontend/shardlist"
 	"valkey/internal/slot"
+	"valkey/protocol/shardlist"
 )
 
 // A shard ID, which is also used on the cluster bus, is its cluster's ID followed by random hex digits. A cluster ID

@@ -1,6 +1,6 @@
 package topology
 
-import "valkey/frontend/shardlist"
+import "valkey/protocol/shardlist"
 
 // Verb is what an operator tells a node to do.
 type Verb uint8

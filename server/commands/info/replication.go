@@ -3,11 +3,11 @@ package info
 import (
 	"fmt"
 
-	"valkey/frontend/outlook"
 	"valkey/frontend/session"
 	"valkey/frontend/session/report"
-	"valkey/frontend/syncset"
 	"valkey/internal/clock"
+	"valkey/protocol/outlook"
+	"valkey/protocol/syncset"
 	"valkey/server/engine"
 	"valkey/server/strict/barrier"
 )

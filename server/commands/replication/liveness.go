@@ -1,8 +1,8 @@
 package replication
 
 import (
-	"valkey/frontend/outlook"
 	"valkey/frontend/session"
+	"valkey/protocol/outlook"
 	"valkey/server/engine"
 )
 

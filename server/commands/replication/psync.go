@@ -3,7 +3,7 @@ package replication
 import (
 	"valkey/frontend/command"
 	"valkey/frontend/session"
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 	"valkey/server/engine"
 )
 

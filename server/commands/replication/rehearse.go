@@ -6,9 +6,9 @@ import (
 	"sync/atomic"
 
 	"valkey/frontend/acl"
-	"valkey/frontend/outlook"
 	"valkey/frontend/session"
 	"valkey/internal/names"
+	"valkey/protocol/outlook"
 	"valkey/server/engine"
 	"valkey/server/peer"
 )

@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"valkey/frontend/command"
-	"valkey/frontend/outlook"
 	"valkey/frontend/session"
-	"valkey/frontend/syncset"
 	"valkey/internal/hosts"
 	"valkey/internal/integer"
+	"valkey/protocol/outlook"
+	"valkey/protocol/syncset"
 	"valkey/server/cluster/routing"
 	"valkey/server/engine"
 	"valkey/server/repl"

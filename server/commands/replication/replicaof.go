@@ -7,12 +7,12 @@ import (
 	"strings"
 
 	"valkey/frontend/command"
-	"valkey/frontend/outlook"
 	"valkey/frontend/session"
-	"valkey/frontend/shardlist"
-	"valkey/frontend/syncset"
 	"valkey/internal/hosts"
 	"valkey/internal/integer"
+	"valkey/protocol/outlook"
+	"valkey/protocol/shardlist"
+	"valkey/protocol/syncset"
 	"valkey/server/cluster/routing"
 	"valkey/server/engine"
 )

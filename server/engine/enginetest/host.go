@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"valkey/frontend/session"
-	"valkey/frontend/syncset"
 	"valkey/internal/clock"
+	"valkey/protocol/syncset"
 	"valkey/server/engine"
 )
 

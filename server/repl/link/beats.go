@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"valkey/frontend/resp"
-	"valkey/frontend/syncset"
 	"valkey/internal/integer"
+	"valkey/protocol/syncset"
 )
 
 // Beats are strict mode's heartbeats. A strict replica opens a separate connection for them, with REPLCONF BEATS <run

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 )
 
 // TestGoldenGrants pins the wire format of a strict primary's heartbeats, and of the acknowledgements that grant it a

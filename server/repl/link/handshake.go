@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"valkey/frontend/resp"
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 )
 
 // NoOffset stands for a missing replication offset: the replica has no history, or the primary is too old to count

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"valkey/frontend/resp"
-	"valkey/frontend/syncset"
 	"valkey/internal/clock"
 	"valkey/internal/wake"
+	"valkey/protocol/syncset"
 )
 
 // Options are the callbacks and limits that a Link needs from the replica. The functions may be called from any

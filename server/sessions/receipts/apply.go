@@ -3,7 +3,7 @@ package receipts
 import (
 	"bytes"
 
-	"valkey/frontend/keep"
+	"valkey/protocol/keep"
 )
 
 // Apply applies a primary's next message to the table. nowMs is a time of the monotonic clock. A malformed message

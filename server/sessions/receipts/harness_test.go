@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
-	"valkey/frontend/keep"
 	"valkey/frontend/resp"
+	"valkey/protocol/keep"
 )
 
 // In these tests each request is requestBytes long, and each effect is effectBytes long.

@@ -1,6 +1,6 @@
 package receipts
 
-import "valkey/frontend/keep"
+import "valkey/protocol/keep"
 
 const (
 	// BytesMax is the size in bytes at which a [Table] counts as full.

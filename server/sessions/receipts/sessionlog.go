@@ -3,8 +3,8 @@ package receipts
 import (
 	"slices"
 
-	"valkey/frontend/keep"
 	"valkey/frontend/resp"
+	"valkey/protocol/keep"
 )
 
 // SessionLog is a primary's record of one crash-protected session: its output, its receipts (which requests have run)

@@ -4,8 +4,8 @@ import (
 	"math"
 	"testing"
 
-	"valkey/frontend/keep"
 	"valkey/frontend/resp"
+	"valkey/protocol/keep"
 )
 
 func TestARecoveryPointWaitsForTheCommit(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"valkey/frontend/keep"
+	"valkey/protocol/keep"
 )
 
 // Table holds receipts, the records of how far each session's requests have run, from a succession of primaries. The

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"valkey/frontend/keep"
+	"valkey/protocol/keep"
 )
 
 func TestAReceiptHoldsExactlyIfItsEffectsDo(t *testing.T) {

@@ -3,7 +3,7 @@ package core
 import (
 	"slices"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 )
 
 // Span says that the data includes the writes of the replication stream named ID, up to offset End.

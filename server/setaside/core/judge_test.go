@@ -3,7 +3,7 @@ package core
 import (
 	"testing"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 )
 
 // data returns a Data whose last in-sync set has the number given in set. A trailing "-" on set means that the data has

@@ -13,9 +13,9 @@ import (
 	"math"
 
 	"valkey/frontend/command"
-	"valkey/frontend/outlook"
 	"valkey/frontend/session"
 	"valkey/internal/clock"
+	"valkey/protocol/outlook"
 	"valkey/server/engine"
 	"valkey/server/engine/observe"
 	"valkey/server/engine/state"

@@ -2,7 +2,7 @@ package barrier
 
 import (
 	"valkey/frontend/command"
-	"valkey/frontend/outlook"
+	"valkey/protocol/outlook"
 	"valkey/server/engine"
 	"valkey/server/engine/state"
 )

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"valkey/frontend/outlook"
+	"valkey/protocol/outlook"
 	"valkey/server/engine"
 	"valkey/server/engine/state"
 )

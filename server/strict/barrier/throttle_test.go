@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 	"valkey/server/engine"
 	"valkey/server/engine/state"
 	"valkey/server/strict/barrier"

@@ -3,7 +3,7 @@ package barrier
 import (
 	"slices"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 )
 
 const (

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 )
 
 // Absentees tracks the servers that have left the in-sync set, and for which its members retain the stream. Safety does

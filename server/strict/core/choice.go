@@ -3,7 +3,7 @@ package core
 import (
 	"slices"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 )
 
 // TakeChoice carries out o if it says that an operator has chosen this primary's data. On ok, the caller appends record

@@ -3,7 +3,7 @@ package core
 import (
 	"testing"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 )
 
 // recording returns d after the record of x, which is 10 idle bytes long.

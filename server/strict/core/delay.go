@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 )
 
 // delaySamples is the number of probes (PINGs in the stream) over which a replica's delay is measured: four seconds'

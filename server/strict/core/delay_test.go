@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 )
 
 // hung is the delay of a replica that acknowledges nothing.

@@ -3,8 +3,8 @@ package core
 import (
 	"time"
 
-	"valkey/frontend/syncset"
 	"valkey/frontend/timers"
+	"valkey/protocol/syncset"
 )
 
 // The sentinels' questions carry hints: timeouts that follow from their settings, so that servers need none of their

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"valkey/frontend/outlook"
-	"valkey/frontend/syncset"
+	"valkey/protocol/outlook"
+	"valkey/protocol/syncset"
 )
 
 // A server only names its illness. The sentinels see the whole fleet, so they decide whether another server is better

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"valkey/frontend/outlook"
-	"valkey/frontend/syncset"
+	"valkey/protocol/outlook"
+	"valkey/protocol/syncset"
 )
 
 func TestStreamIsLostOnlyIfTooManyLinksBreakInVain(t *testing.T) {

@@ -1,6 +1,6 @@
 package core
 
-import "valkey/frontend/syncset"
+import "valkey/protocol/syncset"
 
 // LastWrite finds the last write of a client under an in-sync set by the reports around it, so that writes need not
 // read a clock. What the server has loaded or replicated counts as a client's.

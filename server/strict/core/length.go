@@ -3,7 +3,7 @@ package core
 import (
 	"time"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 )
 
 // A replica that is promoted must first wait out the lease that it has granted to the old primary, so the lease should

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"valkey/frontend/syncset"
 	"valkey/frontend/timers"
+	"valkey/protocol/syncset"
 )
 
 const short = syncset.LeaseMin

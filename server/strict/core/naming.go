@@ -3,7 +3,7 @@ package core
 import (
 	"time"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 )
 
 // Linger is how long after a sentinel's answer a client may still connect to the address in it. It is the default dial

@@ -3,7 +3,7 @@ package core
 import (
 	"time"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 )
 
 // standstillMin is the shortest pause of a running process that counts as an absence. A server that is back for less

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 )
 
 func TestPresence(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"math"
 	"time"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 )
 
 // never is a time so far in the past that any lease counted from it has ended.

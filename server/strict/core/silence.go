@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"valkey/frontend/syncset"
 	"valkey/frontend/timers"
+	"valkey/protocol/syncset"
 )
 
 // This file finds the replicas and the connections that hold a primary's clients. Safety does not depend on it.

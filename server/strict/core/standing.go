@@ -1,6 +1,6 @@
 package core
 
-import "valkey/frontend/syncset"
+import "valkey/protocol/syncset"
 
 // Standing is the server's role and state in strict mode, as far as a shard of a strict cluster needs to know them.
 type Standing struct {

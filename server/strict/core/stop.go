@@ -4,7 +4,7 @@ import (
 	"errors"
 	"strings"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 )
 
 // Mark is what a server writes to a file at an orderly shutdown. A restart that finds every write up to the mark has

@@ -3,7 +3,7 @@ package core
 import (
 	"testing"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 )
 
 // goldenMark is the text of a [Mark], the record of an orderly stop, as files store it. It must never change.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"valkey/frontend/syncset"
+	"valkey/protocol/syncset"
 )
 
 const (

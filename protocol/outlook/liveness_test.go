@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"valkey/frontend/outlook"
+	"valkey/protocol/outlook"
 )
 
 func TestGoldenLivenessCommand(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"valkey/frontend/mux"
+	"valkey/protocol/mux"
 )
 
 const migrationFrames = "V\x00\x00\x00\x00\x00\x00\x00\x00" +

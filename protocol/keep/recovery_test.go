@@ -6,8 +6,8 @@ import (
 	"reflect"
 	"testing"
 
-	"valkey/frontend/keep"
 	"valkey/frontend/resp"
+	"valkey/protocol/keep"
 )
 
 // termsText is an encoding of Terms that every later release must be able to read.

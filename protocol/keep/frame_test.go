@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"valkey/frontend/keep"
+	"valkey/protocol/keep"
 )
 
 // decode feeds stream to a decoder in pieces of size bytes.

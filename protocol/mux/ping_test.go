@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"valkey/frontend/mux"
+	"valkey/protocol/mux"
 )
 
 const (

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
-	"valkey/frontend/keep"
 	"valkey/frontend/resp"
+	"valkey/protocol/keep"
 )
 
 // These are the encodings of two successive deltas. Every later release must be able to read them.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"valkey/frontend/keep"
+	"valkey/protocol/keep"
 )
 
 var (

@@ -3,7 +3,7 @@ package keep_test
 import (
 	"testing"
 
-	"valkey/frontend/keep"
+	"valkey/protocol/keep"
 )
 
 func TestFrontPortHearsOnlyOfTheLevelThatItAsksFor(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"testing"
 
-	"valkey/frontend/mux"
+	"valkey/protocol/mux"
 )
 
 // decode feeds input to a decoder in pieces of size bytes, and returns a description of each frame or data byte.

@@ -6,7 +6,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"valkey/frontend/mux"
+	"valkey/protocol/mux"
 )
 
 // flow holds both ends of a stream. The byte at offset n is n times the stream's ID, so that misplaced bytes are
