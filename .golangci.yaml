@@ -98,7 +98,7 @@ linters:
             - "!${config-path}/cmd/**"
             - "!${config-path}/frontend/{netloop,shell}/**"
             - "!${config-path}/{quorum,sentinel,server}/*.go"
-            - "!${config-path}/sentinel/front/**"
+            - "!${config-path}/frontport/**"
             - "!${config-path}/archive/follow/**"
           deny:
             - pkg: github.com/rs/zerolog

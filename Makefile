@@ -81,7 +81,7 @@ tests = go run ./tools/testreport -tier $(1) $(if $(filter listed,$(SKIPS)),-str
 
 # SHORT=1 narrows the tiers of invariants and races to what CI has time for: the two planes, without the tools that
 # drive them, and without the tests that take longest under the race detector. It leaves LONG_E2E out of e2e, too.
-CHECKED    := $(if $(SHORT),./frontend/... ./protocol/... ./internal/... ./quorum/... ./sentinel/... ./server/... ./store/... ./testenv/sim,./...)
+CHECKED    := $(if $(SHORT),./frontend/... ./frontport/... ./protocol/... ./internal/... ./quorum/... ./sentinel/... ./server/... ./store/... ./testenv/sim,./...)
 TESTED     := go list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' -tags $(TAGS),invariants $(CHECKED)
 LONG_RACES := $(if $(SHORT),|SameData|LoopAllocatesNothing|CopyOfTablesStandsAlone|TheAdvisedRulesRestoreEveryUser|Scripts)
 LONG_E2E   := InstallFromGit|FleetToolKeepsItsArchiver|ResidentMemory|FleetGrowsToThreeShardsAndBack

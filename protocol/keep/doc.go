@@ -1,5 +1,5 @@
 // Package keep is the protocol by which a front port keeps its clients' sessions from one primary to the next
-// (docs/adr/0021-kept-sessions.md). Package sentinel/front/core defines the terms. A connection begins in two ways:
+// (docs/adr/0021-kept-sessions.md). Package frontport/core defines the terms. A connection begins in two ways:
 //
 //	KEEPSESSION 1 NEW       ──▶ +OK, and then frames
 //	KEEPSESSION 1 RESUME    ──▶ +OK

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"time"
 
-	"valkey/sentinel/front/core"
+	"valkey/frontport/core"
 )
 
 var (

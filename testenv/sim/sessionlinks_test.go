@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"valkey/frontend/timers"
-	"valkey/sentinel/front/core"
+	"valkey/frontport/core"
 )
 
 // linkedPort returns a calm fleet with one front port that has the given recovery time. The sentinels replace no

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"valkey/frontend/timers"
-	"valkey/sentinel/front/core"
+	"valkey/frontport/core"
 )
 
 // frontPort is the event loop around the real sessions of a front port, and their core.Shell. It runs on a sentinel's

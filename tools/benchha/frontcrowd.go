@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"valkey/sentinel/front"
+	"valkey/frontport"
 	"valkey/testenv"
 	"valkey/testenv/ha"
 )
@@ -43,17 +43,17 @@ func frontCrowd(ctx context.Context, o options) error {
 	defer running.Wait()
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	port := front.Options{Name: ha.Name, Wait: time.Second, MaxClients: 1, Threads: 1}
+	port := frontport.Options{Name: ha.Name, Wait: time.Second, MaxClients: 1, Threads: 1}
 	for _, n := range f.Sentinels {
-		port.Sentinels = append(port.Sentinels, front.Address{Host: "127.0.0.1", Port: n.Port()})
+		port.Sentinels = append(port.Sentinels, frontport.Address{Host: "127.0.0.1", Port: n.Port()})
 	}
 	for range crowdSize {
 		l, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 		if err != nil {
 			return err
 		}
-		running.Go(func() { stop(front.Serve(ctx, port, l)) }) // The goroutine ends with ctx.
-		if testenv.Pause(ctx, 10*time.Millisecond) != nil {    // Real ones do not start in step.
+		running.Go(func() { stop(frontport.Serve(ctx, port, l)) }) // The goroutine ends with ctx.
+		if testenv.Pause(ctx, 10*time.Millisecond) != nil {        // Real ones do not start in step.
 			return context.Cause(ctx)
 		}
 	}

@@ -44,7 +44,7 @@ var anyRoom = []string{
 
 // controlPlane and dataPlane must not import each other. They share only frontend, protocol, configs and testenv.
 var (
-	controlPlane = []string{"quorum", "sentinel"}
+	controlPlane = []string{"frontport", "quorum", "sentinel"}
 	dataPlane    = []string{"store", "server"}
 )
 
@@ -162,14 +162,14 @@ var rooms = []room{
 	layer(monitorStages, "sentinel/monitor/failover", 2),
 	{path: "sentinel/monitor", floor: 2, may: monitorStages, pure: true},
 	{path: "sentinel/link", floor: 3, may: []string{"frontend/resp", "internal/names", "internal/sockets"}},
-	{path: "sentinel/front/core", floor: 2, may: []string{"frontend/resp"}, pure: true},
+	{path: "frontport/core", floor: 2, may: []string{"frontend/resp"}, pure: true},
 	{path: "protocol/checkin", floor: 1, may: []string{}, pure: true},
 	{path: "sentinel/frontports", floor: 2, may: []string{"protocol/checkin", "sentinel/warning"}, pure: true},
-	{path: "sentinel/front", floor: 6, may: []string{
+	{path: "frontport", floor: 6, may: []string{
 		"protocol/checkin", "internal/vfs",
-		"sentinel/front/core", "sentinel/link", "frontend/resp", "frontend/web", "internal/names", "internal/sockets",
+		"frontport/core", "sentinel/link", "frontend/resp", "frontend/web", "internal/names", "internal/sockets",
 	}},
-	{path: "sentinel/front/reload", floor: 7, may: []string{"sentinel/front"}},
+	{path: "frontport/reload", floor: 7, may: []string{"frontport"}},
 	{path: "sentinel/admission", floor: 3, may: []string{"sentinel/monitor"}, pure: true},
 	{path: "sentinel/scripts", floor: 3, may: []string{"sentinel/monitor"}, pure: true},
 

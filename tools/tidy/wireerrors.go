@@ -12,7 +12,7 @@ import (
 const wireErrors = "errors.go"
 
 // answering lists the folders whose packages send replies to clients.
-var answering = []string{"frontend/session", "sentinel", "server"}
+var answering = []string{"frontend/session", "frontport", "sentinel", "server"}
 
 // checkWireErrors keeps the texts of error replies in one file per package. Clients match on these texts, and listing
 // them together exposes a second text for the same fault.

@@ -23,10 +23,10 @@ import (
 	"valkey/frontend/certs"
 	"valkey/frontend/shell"
 	"valkey/frontend/web"
+	"valkey/frontport"
+	"valkey/frontport/reload"
 	"valkey/internal/hosts"
 	"valkey/internal/vfs"
-	"valkey/sentinel/front"
-	"valkey/sentinel/front/reload"
 )
 
 const (
@@ -88,7 +88,7 @@ func (a *frontArgs) flags() []cli.Flag {
 }
 
 // parse reads and checks the arguments that follow "front".
-func (a *frontArgs) parse(args []string, password string) (o front.Options, err error) {
+func (a *frontArgs) parse(args []string, password string) (o frontport.Options, err error) {
 	o.Password = password
 	switch rest, err := commandline.Parse(a.flags(), args); {
 	case err != nil:
@@ -135,7 +135,7 @@ func (a *frontArgs) parse(args []string, password string) (o front.Options, err 
 }
 
 // accessAfter implements reload.Options.Access.
-func (a *frontArgs) accessAfter(s reload.Settings) (front.Access, error) {
+func (a *frontArgs) accessAfter(s reload.Settings) (frontport.Access, error) {
 	var next frontArgs
 	o, err := next.parse(s.Args[1:], s.Getenv(pages.FrontPassword))
 	next.sentinels = a.sentinels
@@ -156,7 +156,7 @@ func (a *frontArgs) parseUnixPerm() error {
 	return nil
 }
 
-func sessionTLS(s certs.Settings) (*front.SessionTLS, error) {
+func sessionTLS(s certs.Settings) (*frontport.SessionTLS, error) {
 	dialing, err := certs.NewRenewing(vfs.OS{}, s)
 	if err != nil {
 		return nil, err
@@ -168,7 +168,7 @@ func sessionTLS(s certs.Settings) (*front.SessionTLS, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &front.SessionTLS{ToClients: serving.Current, ToServers: dialing.Current}, nil
+	return &frontport.SessionTLS{ToClients: serving.Current, ToServers: dialing.Current}, nil
 }
 
 func inRange(option string, value, most int) error {
@@ -179,7 +179,7 @@ func inRange(option string, value, most int) error {
 }
 
 // parseSentinels reads host:port,host:port. The port may be left out.
-func parseSentinels(list string) (all []front.Address, err error) {
+func parseSentinels(list string) (all []frontport.Address, err error) {
 	for item := range strings.SplitSeq(list, ",") {
 		item = strings.TrimSpace(item)
 		host, port, err := net.SplitHostPort(item)
@@ -190,7 +190,7 @@ func parseSentinels(list string) (all []front.Address, err error) {
 		if err != nil || n == 0 || !hosts.IsHost(host, true) {
 			return nil, fmt.Errorf("--sentinels: %q is no host:port", item)
 		}
-		all = append(all, front.Address{Host: host, Port: int(n)})
+		all = append(all, frontport.Address{Host: host, Port: int(n)})
 	}
 	return all, nil
 }
@@ -226,7 +226,7 @@ func runFront(ctx context.Context, args []string, out io.Writer) error {
 }
 
 // serve opens the ports, and runs until SIGTERM or SIGINT.
-func (a *frontArgs) serve(ctx context.Context, o front.Options, settings reload.Settings) error {
+func (a *frontArgs) serve(ctx context.Context, o frontport.Options, settings reload.Settings) error {
 	config := configs.New()
 	config.Supervised = configs.SupervisedAuto
 	log, err := shell.OpenLog(&config.Server, 'X')

@@ -10,7 +10,7 @@ import (
 
 	"valkey/cli/manual"
 	"valkey/cmd/internal/pages"
-	"valkey/sentinel/front"
+	"valkey/frontport"
 )
 
 func TestFrontRefusesBadOptions(t *testing.T) {
@@ -40,7 +40,7 @@ func TestFrontRefusesBadOptions(t *testing.T) {
 
 func TestFrontReadsSentinels(t *testing.T) {
 	got, err := parseSentinels("a, 10.0.0.1:1,[::1]:2,::1")
-	want := []front.Address{
+	want := []frontport.Address{
 		{Host: "a", Port: 26379}, {Host: "10.0.0.1", Port: 1}, {Host: "::1", Port: 2}, {Host: "::1", Port: 26379},
 	}
 	if err != nil || !slices.Equal(got, want) {

@@ -1,0 +1,57 @@
+package frontport
+
+import (
+	"cmp"
+	"crypto/tls"
+	"net"
+	"strconv"
+)
+
+// Address is where a sentinel listens.
+type Address struct {
+	Host string
+	Port int
+}
+
+func (a Address) String() string { return net.JoinHostPort(a.Host, strconv.Itoa(a.Port)) }
+
+// parseAddress reads a host:port that package checkin has checked.
+func parseAddress(text string) Address {
+	host, port, _ := net.SplitHostPort(text)
+	n, _ := strconv.Atoi(port)
+	return Address{host, n}
+}
+
+// Access is how a front port finds its fleet, and is let in. It can change without closing a client.
+type Access struct {
+	// Sentinels are the first to be asked. The rest of their group is learned.
+	Sentinels []Address
+	// User and Password are the credentials for the sentinels; "" means none.
+	User, Password string
+	// TLS, unless nil, returns the configuration for each new connection to a sentinel, and to a server for a relayed
+	// client of a Unix socket. On an error it also returns the last good configuration.
+	TLS func() (*tls.Config, error)
+	// SessionTLS configures TLS for kept sessions, the client connections that survive a failover. It is nil if clients
+	// and servers use no TLS.
+	SessionTLS *SessionTLS
+}
+
+// access returns the Access that applies now. Any goroutine may call it.
+func (o *Options) access() *Access {
+	if o.Renewed == nil {
+		return &o.Access
+	}
+	return cmp.Or(o.Renewed.Load(), &o.Access)
+}
+
+// login returns the AUTH command for the sentinels, or nil if there is no password.
+func (a *Access) login() [][]string {
+	switch {
+	case a.Password == "":
+		return nil
+	case a.User == "":
+		return [][]string{{"AUTH", a.Password}}
+	default:
+		return [][]string{{"AUTH", a.User, a.Password}}
+	}
+}

@@ -1,0 +1,162 @@
+package frontport
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"math/rand/v2"
+	"net"
+	"net/netip"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"valkey/frontport/core"
+)
+
+// dispatcher turns new clients into kept sessions and distributes them over its event loops. It exists only with
+// Options.KeepSessions.
+type dispatcher struct {
+	port *port
+	// ctx ends when the front port stops.
+	ctx          context.Context
+	certificates certificates
+	loops        []*loop
+	// turn counts admitted sessions, to assign them to loops round-robin.
+	turn        atomic.Uint64
+	warnOfOlder sync.Once
+
+	// firstNumber is the lowest number given to a multiplexed link. A link's number selects the server's event loop, so
+	// firstNumber is random: otherwise front ports with few links would all pick the same loops of a server.
+	firstNumber uint32
+	// serverLoops is the number of event loops reported by the last server that accepted a multiplexed link.
+	serverLoops atomic.Int32
+}
+
+func newDispatcher(ctx context.Context, f *port) (*dispatcher, error) {
+	d := &dispatcher{port: f, ctx: ctx, firstNumber: rand.Uint32N(1 << 28)}
+	d.certificates.renew(&f.options)
+	for i := range f.options.Threads {
+		l, err := newLoop(d, i)
+		if err != nil {
+			d.close()
+			return nil, err
+		}
+		d.loops = append(d.loops, l)
+	}
+	return d, nil
+}
+
+// start launches the dispatcher's goroutines. To end them, cancel d.ctx and then call wake.
+func (d *dispatcher) start() {
+	d.port.running.Go(func() { d.certificates.follow(d.ctx, &d.port.options) })
+	for _, l := range d.loops {
+		d.port.running.Go(func() { l.run(d.ctx) })
+	}
+}
+
+func (d *dispatcher) wake() {
+	for _, l := range d.loops {
+		l.wake()
+	}
+}
+
+// drain is called once, when a drain over the given period begins.
+func (d *dispatcher) drain(over time.Duration) {
+	for _, l := range d.loops {
+		l.post(d.ctx, func() { l.pool.Drain(over, drainGrace, rand.New(rand.NewPCG(rand.Uint64(), 0))) })
+	}
+}
+
+// close ends all sessions. It must be called only after the front port's goroutines have returned.
+func (d *dispatcher) close() {
+	for _, l := range d.loops {
+		l.close()
+	}
+}
+
+// support caches whether a route's primary supports kept sessions.
+type support struct {
+	// keeps is set if the primary supports kept sessions: client connections that survive a change of primary.
+	keeps   bool
+	askedAt time.Time
+}
+
+// admit starts a session for a client, or turns the client away. If the primary does not support kept sessions, it
+// returns false and leaves the connection untouched.
+func (d *dispatcher) admit(client net.Conn) (taken bool) {
+	address, from := addressOf(client.RemoteAddr()), entryOf(client)
+	began := time.Now()
+	err := d.port.reach(d.ctx, client, func(r *route, limit time.Duration) error { return d.probe(r, from, limit) })
+	if errors.Is(err, core.ErrNoSessions) {
+		return false
+	}
+	waited := time.Since(began)
+	client, failure := d.secure(client, &from)
+	var w *wire
+	if err = cmp.Or(failure, err); err == nil {
+		w, err = newWire(client)
+	}
+	if err != nil {
+		d.port.stats.clients.Add(-1)
+		d.port.turnAway(client, err)
+		return true
+	}
+	d.begin(nil, w, address, from, waited)
+	return true
+}
+
+// begin starts a client's session on the loop whose turn it is. caller is the loop that calls it, or nil.
+func (d *dispatcher) begin(caller *loop, w *wire, address netip.AddrPort, from core.Entry, waited time.Duration) {
+	l := d.loops[d.turn.Add(1)%uint64(len(d.loops))]
+	begin := func() {
+		l.add(w, nil)
+		w.owner = l.pool.Admit(clientWire{w}, address, from, waited)
+	}
+	if l == caller {
+		begin()
+	} else if !l.post(d.ctx, begin) {
+		d.port.stats.clients.Add(-1)
+		w.Close()
+	}
+}
+
+// probe returns core.ErrNoSessions if the primary does not support kept sessions, which survive a failover. That must
+// be known before the client's TLS handshake, because the port passes TLS through to such a server undecrypted.
+func (d *dispatcher) probe(r *route, from core.Entry, limit time.Duration) error {
+	known := r.support.Load()
+	if known == nil || !known.keeps && time.Since(known.askedAt) > probeEvery {
+		err := d.askForSessions(r, from, limit)
+		if err != nil && !errors.Is(err, core.ErrNoSessions) {
+			return err
+		}
+		known = &support{keeps: err == nil, askedAt: time.Now()}
+		r.support.Store(known)
+	}
+	if known.keeps {
+		return nil
+	}
+	d.warnOfOlder.Do(func() {
+		d.port.options.Log.Warn().Str("primary", r.primary).
+			Msg("The primary keeps no sessions, as it is Valkey or an earlier release; a failover closes its connections")
+	})
+	return core.ErrNoSessions
+}
+
+// secure terminates the client's TLS, if TLS is configured, and records in e whether the client presented a valid
+// certificate. Even on failure it returns a connection, on which the error can be sent to the client.
+func (d *dispatcher) secure(client net.Conn, e *core.Entry) (net.Conn, error) {
+	config := d.certificates.toClient()
+	if config == nil || isUnix(client.LocalAddr()) {
+		return client, nil
+	}
+	ctx, stop := context.WithTimeout(d.ctx, handshakeMax)
+	defer stop()
+	conn := secured(client, tls.Server, config)
+	if err := conn.HandshakeContext(ctx); err != nil {
+		return client, err
+	}
+	e.Certified = len(conn.ConnectionState().VerifiedChains) > 0
+	return conn, nil
+}

@@ -1,0 +1,155 @@
+package frontport
+
+import (
+	"io"
+	"net"
+	"os"
+	"syscall"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"valkey/frontport/core"
+	"valkey/testenv"
+)
+
+// deafen makes a socket drop all packets, until the result is called.
+func deafen(t *testing.T, socket syscall.Conn) (heal func()) {
+	t.Helper()
+	filter := func(bytesKept uint32) {
+		program := &unix.SockFprog{Len: 1, Filter: &unix.SockFilter{Code: unix.BPF_RET | unix.BPF_K, K: bytesKept}}
+		raw, err := socket.SyscallConn()
+		if err == nil {
+			_ = raw.Control(func(fd uintptr) { // The socket is open.
+				err = unix.SetsockoptSockFprog(int(fd), unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, program)
+			})
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	filter(0)
+	return func() { filter(1 << 20) }
+}
+
+// forEachFlow runs test on a relayed connection, and on that of a kept session whose server takes no links. The front
+// port has the shortest timeouts.
+func forEachFlow(t *testing.T, test func(t *testing.T, client, server *net.TCPConn, primary *net.TCPListener)) {
+	t.Helper()
+	t.Parallel()
+	for name, keepsSessions := range map[string]bool{"relayed": false, "own link": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			client, server, primary := forwarded(t, keepsSessions)
+			test(t, client, server, primary)
+		})
+	}
+}
+
+// forwarded returns both ends of a connection through a front port, and the server's listener.
+func forwarded(t *testing.T, keepsSessions bool) (client, server *net.TCPConn, primary *net.TCPListener) {
+	t.Helper()
+	l, primary := listen(t), filterableListener(t)
+	start(t, l, primary.Addr().(*net.TCPAddr), func(o *Options) { o.Wait, o.KeepSessions = 2*time.Second, keepsSessions })
+	client = connect(t, l)
+	_, _ = io.WriteString(client, "!")
+	for { // With kept sessions, the front port first finds out what the server supports.
+		server = accept(t, primary)
+		if keepsSessions && !new(linkless).greet(server) {
+			continue
+		}
+		if _, err := server.Read(make([]byte, 1)); err == nil {
+			return client, server, primary
+		}
+	}
+}
+
+func filterableListener(t *testing.T) *net.TCPListener {
+	t.Helper()
+	var plain net.ListenConfig
+	plain.SetMultipathTCP(false) // Such a listener takes no filter.
+	listener, err := plain.Listen(t.Context(), "tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { listener.Close() })
+	return listener.(*net.TCPListener)
+}
+
+func accept(t *testing.T, l *net.TCPListener) *net.TCPConn {
+	t.Helper()
+	_ = l.SetDeadline(time.Now().Add(patience))
+	c, err := l.AcceptTCP()
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { c.Close() })
+	_ = c.SetDeadline(time.Now().Add(patience))
+	return c
+}
+
+func TestConnectionOutlastsAnOutage(t *testing.T) {
+	forEachFlow(t, func(t *testing.T, client, server *net.TCPConn, primary *net.TCPListener) {
+		healServer, healPrimary := deafen(t, server), deafen(t, primary)
+		_, _ = io.WriteString(client, "request")
+		_ = client.SetReadDeadline(time.Now().Add(4 * time.Second))
+		if _, err := client.Read(make([]byte, 1)); !os.IsTimeout(err) {
+			t.Fatalf("in the outage the client gets %v", err)
+		}
+		healServer()
+		healPrimary()
+		expect(t, server, "request")
+	})
+}
+
+func TestForgottenConnectionIsClosed(t *testing.T) {
+	forEachFlow(t, func(t *testing.T, client, server *net.TCPConn, _ *net.TCPListener) {
+		deafen(t, server)
+		_, _ = io.WriteString(client, "request")
+		expectEnd(t, client)
+	})
+}
+
+func TestRelayGivesUpWithItsClient(t *testing.T) {
+	t.Parallel()
+	client, server, primary := forwarded(t, false)
+	deafen(t, server)
+	deafen(t, primary)
+	_, _ = io.WriteString(client, "request")
+	_ = client.CloseWrite()
+	expectEnd(t, client)
+}
+
+// Quick probes prove a forgotten flow soon, but the kernel would run out of them in a long outage.
+func TestProbesAreQuickExceptInAnOutage(t *testing.T) {
+	t.Parallel()
+	primary := filterableListener(t)
+	conn := connect(t, primary)
+	server := accept(t, primary)
+	fd, err := duplicate(conn)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer unix.Close(int(fd))
+	f := &port{follower: new(follower)}
+	f.follower.timeouts.Store(new(core.Timeouts))
+	defer f.running.Wait()
+
+	watch, state, via := flowWatch{port: f}, flow{}, &route{ctx: t.Context(), primary: primary.Addr().String()}
+	await := func(what string, want time.Duration) {
+		testenv.Eventually(t, patience, what, func() bool {
+			watch.nextRound()
+			watch.look(fd, &state, via)
+			seconds, err := unix.GetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_KEEPINTVL)
+			return err == nil && time.Duration(seconds)*time.Second == want
+		})
+	}
+	await("a healthy connection is probed quickly", quickProbeEvery)
+	deafen(t, server)
+	heal := deafen(t, primary)
+	_, _ = io.WriteString(conn, "request")
+	await("the probes slow down in an outage", keepAliveEvery)
+	heal()
+	await("they speed up when new connections work", quickProbeEvery)
+}

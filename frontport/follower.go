@@ -1,0 +1,461 @@
+package frontport
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"math"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"valkey/frontport/core"
+	"valkey/internal/names"
+	"valkey/protocol/checkin"
+	"valkey/sentinel/link"
+)
+
+// route says where to forward clients. When the primary changes, the follower ends the route and publishes a new one.
+type route struct {
+	// primary is the primary's host:port, or "" while none is known.
+	primary string
+	// why explains why no primary is known, if primary is "".
+	why string
+	// ctx ends when another route replaces this one.
+	ctx context.Context
+	end context.CancelFunc
+
+	// support says whether the primary supports sessions that survive a failover. It is nil until the dispatcher has asked
+	// the primary.
+	support atomic.Pointer[support]
+	// refusedLinkAt is when the primary last refused a multiplexed connection as unsupported, or nil if it never has.
+	refusedLinkAt atomic.Pointer[time.Time]
+	// stuckHandshakeAt is when a TLS handshake was last stuck, or nil. Its packets may be too large for the path.
+	stuckHandshakeAt atomic.Pointer[time.Time]
+}
+
+// Sequence numbers of the commands sent to a sentinel: the login, the queries of one round, and a check-in. While a
+// stock or older sentinel drives a failover, its reply to "SENTINEL MASTER", which has the epoch, still shows the old
+// primary. So the address is queried separately, before and after the epoch; equal answers show that address and epoch
+// belong together.
+const (
+	askLogin = iota
+	askRoster
+	askBefore
+	askEpoch
+	askAfter
+	askStamp
+)
+
+// source is an address at which a sentinel is asked.
+type source struct {
+	Address
+	// number identifies its connections in follower.links.
+	number uint64
+	view   view
+	// roster came with view, at toldAt. It is empty for a stock or older sentinel.
+	roster checkin.Roster
+	toldAt time.Time
+	// answersSince is when the current row of answers began.
+	answersSince time.Time
+	// hasLeft is set once the fleet has given this address up.
+	hasLeft bool
+	// hadMember is set once a member has answered here.
+	hadMember bool
+	dialogue
+}
+
+// dialogue is the state of the connections to one sentinel.
+type dialogue struct {
+	// dialled says, for each link.Role, whether that connection is up or being made.
+	dialled [2]bool
+	// up is set while the command connection is established.
+	up      bool
+	askedAt time.Time
+	// asking is set while a polling round or a check-in awaits its replies.
+	asking bool
+	// isPolled is set if the sentinel takes no check-ins. It is asked only once on a connection, to spare its logs.
+	isPolled bool
+	// again requests another round, because a Pub/Sub event has arrived since the current one began.
+	again bool
+	// fleet has the settings that the sentinel has last reported on this connection.
+	fleet core.Fleet
+	// namedServers is its last list of the servers that go by host names; see members.
+	namedServers string
+
+	// before, epoch and refusal collect the replies of the current round: the first address, the config epoch, and the
+	// first error.
+	before  string
+	epoch   uint64
+	refusal string
+	// offered is the roster of the current round.
+	offered checkin.Roster
+}
+
+// follower keeps the route (the current primary's address) up to date by asking every sentinel, whenever a check-in
+// shows a change. One that takes none is polled: periodically, and at once when it announces a new primary. One
+// goroutine runs it; any goroutine may read the route and the contact.
+type follower struct {
+	port    *port
+	options *Options
+	log     zerolog.Logger
+	// moved is called after a route has been replaced.
+	moved func(old *route)
+	links *link.Links
+	// access is the one that the sources were last made for.
+	access *Access
+	// sources has one element per address at which a sentinel is asked.
+	sources []*source
+	// numbered is the number of the newest source.
+	numbered uint64
+	route    atomic.Pointer[route]
+
+	allegiance allegiance
+	memory     memory
+	contact    atomic.Pointer[contact]
+	// reachedAt is when a sentinel was last in reach, or the start.
+	reachedAt time.Time
+
+	// timeouts follow from the options and the sentinels' settings.
+	timeouts atomic.Pointer[core.Timeouts]
+	// isMoving is set while the fleet has an old server.
+	isMoving atomic.Bool
+
+	names   names.Book
+	members members
+
+	// tls is the configuration that renewTLS has last loaded, or nil.
+	tls       atomic.Pointer[tls.Config]
+	renewedAt time.Time
+	// tlsTrouble is the error from the last loading of the certificate files, or "".
+	tlsTrouble      string
+	hasWarnedOfWait bool
+}
+
+func newFollower(ctx context.Context, p *port, moved func(old *route)) *follower {
+	o := &p.options
+	f := &follower{options: o, log: o.Log, moved: moved, members: members{}, port: p, reachedAt: time.Now()}
+	f.memory = memory{folders: o.StateFolders, log: o.Log, unwritten: make(chan memo, 1)}
+	f.contact.Store(&contact{known: len(o.Sentinels)})
+	f.names.Warn = func(address string) { f.log.Warn().Str("peer", address).Msg(names.Warning) }
+	f.links = link.New(link.Dialer{Names: &f.names})
+	f.followAccess()
+	f.setTimeouts(core.Fleet{})
+	f.publish(ctx)
+	return f
+}
+
+// run follows the sentinels until ctx ends.
+func (f *follower) run(ctx context.Context) {
+	defer f.links.Close()
+	ticks := time.NewTicker(askPeriod)
+	defer ticks.Stop()
+	for f.tend(); ; f.publish(ctx) {
+		select {
+		case <-ctx.Done():
+			return
+		case <-ticks.C:
+			f.review()
+			f.tend()
+			f.remember()
+			f.publishContact()
+			f.learnMembers()
+			if time.Since(f.renewedAt) >= renewEvery { // relay.encrypt may need the certificates at any time.
+				f.renewTLS()
+			}
+		case e := <-f.links.Events():
+			if f.links.Take(e) {
+				f.take(e)
+			}
+		}
+	}
+}
+
+// followAccess takes up a changed Access. Connections to sentinels that are still listed stay logged in.
+func (f *follower) followAccess() {
+	next := f.options.access()
+	if next == f.access {
+		return
+	}
+	f.access = next
+	file := fileFor(f.options.Name, next.Sentinels)
+	if file == f.memory.last.file {
+		return
+	}
+	f.allegiance = allegiance{seeds: next.Sentinels, fleet: f.memory.load(file), beganAt: time.Now()}
+	for _, s := range f.sources {
+		s.hasLeft = false
+	}
+	f.setSources(f.allegiance.addresses(f.sources))
+}
+
+// setSources adds and drops sources, so that there is one for each of the addresses.
+func (f *follower) setSources(addresses []Address) {
+	f.sources = slices.DeleteFunc(f.sources, func(s *source) bool {
+		if slices.Contains(addresses, s.Address) {
+			return false
+		}
+		f.hangUp(s)
+		return true
+	})
+	for _, a := range addresses {
+		if !slices.ContainsFunc(f.sources, func(s *source) bool { return s.Address == a }) {
+			f.numbered++
+			f.sources = append(f.sources, &source{Address: a, number: f.numbered, view: view{trouble: unasked}})
+		}
+	}
+}
+
+// tend dials missing connections, drops sentinels that do not answer, and polls the others.
+func (f *follower) tend() {
+	f.followAccess()
+	f.setSources(f.allegiance.addresses(f.sources))
+	for _, s := range f.sources {
+		if f.allegiance.shuns(s, f.sources) {
+			f.lose(s, "has left the group")
+			continue
+		}
+		if s.asking && time.Since(s.askedAt) > answerMax+s.roster.Hold()-checkin.HoldMin {
+			f.lose(s, "does not answer")
+		}
+		if !s.dialled[link.Commands] {
+			f.dial(s, link.Commands)
+		}
+		// A sentinel that refuses the subscription is only polled, so subscribing is tried once per command connection.
+		if s.isPolled && !s.dialled[link.PubSub] {
+			f.dial(s, link.PubSub, append(f.access.login(), []string{"SUBSCRIBE", "+switch-master", "+promoted-slave"})...)
+		}
+		f.ask(s)
+	}
+}
+
+func (f *follower) dial(s *source, role link.Role, setup ...[]string) {
+	s.dialled[role] = true
+	f.renewTLS()
+	f.links.Connect(link.Target{Link: s.number, Role: role, Host: s.Host, Port: s.Port, Setup: setup})
+}
+
+// renewTLS makes the next connection use the current certificate files, and logs any new error with them.
+func (f *follower) renewTLS() {
+	if f.options.TLS == nil {
+		return
+	}
+	config, err := f.access.TLS()
+	f.links.SetDialer(link.Dialer{TLS: config, Names: &f.names})
+	f.tls.Store(config)
+	f.renewedAt = time.Now()
+	f.tlsTrouble = reportTLS(f.log, f.tlsTrouble, err)
+}
+
+// lose closes the connections to s; tend dials them again.
+func (f *follower) lose(s *source, why string) {
+	f.hangUp(s)
+	f.note(s, why)
+}
+
+func (f *follower) hangUp(s *source) {
+	f.links.Disconnect(s.number, link.Commands)
+	f.links.Disconnect(s.number, link.PubSub)
+	s.dialogue = dialogue{}
+}
+
+// note records why the last poll of s failed ("" for success), and logs when it starts or stops failing.
+func (f *follower) note(s *source, trouble string) {
+	v, at := &s.view, s.String()
+	if trouble != "" && (v.trouble == "" || v.trouble == unasked) {
+		f.log.Warn().Str("sentinel", at).Str("cause", trouble).Msg("A sentinel does not name the primary")
+	} else if trouble == "" && v.trouble != "" {
+		s.answersSince = time.Now()
+		f.log.Info().Str("sentinel", at).Msg("A sentinel names the primary")
+	}
+	v.trouble = trouble
+}
+
+const unasked = "has not answered yet"
+
+// ask begins a polling round with s, unless one is under way.
+func (f *follower) ask(s *source) {
+	if !s.up || s.asking {
+		return
+	}
+	s.asking = true
+	s.again = false
+	s.askedAt = time.Now()
+	s.refusal = ""
+	s.offered = checkin.Roster{}
+	if !s.isPolled {
+		f.links.Send(s.number, askRoster, [][]string{{"SENTINEL", "FRONT", f.options.Name}})
+	}
+	address := [][]string{{"SENTINEL", "GET-MASTER-ADDR-BY-NAME", f.options.Name}}
+	f.links.Send(s.number, askBefore, address)
+	f.links.Send(s.number, askEpoch, [][]string{{"SENTINEL", "MASTER", f.options.Name}})
+	f.links.Send(s.number, askAfter, address)
+}
+
+// take handles an event from a connection to a sentinel.
+func (f *follower) take(e link.Event) {
+	s := f.sources[slices.IndexFunc(f.sources, func(s *source) bool { return s.number == e.Link })]
+	switch {
+	case e.Role == link.PubSub && e.Kind == link.Down:
+		s.dialled[link.PubSub] = strings.Contains(e.Text, "subscription is refused")
+	case e.Role == link.PubSub:
+		if e.Kind == link.Up || strings.Contains(e.Text, f.options.Name) {
+			s.again = true
+			f.ask(s)
+		}
+	case e.Kind == link.Down:
+		f.lose(s, e.Text)
+		f.review()
+	case e.Kind == link.Up:
+		s.up = true
+		f.links.Send(e.Link, askLogin, f.access.login())
+		f.ask(s)
+	default:
+		f.answered(s, e)
+	}
+}
+
+// answered handles a sentinel's reply to one command.
+func (f *follower) answered(s *source, e link.Event) {
+	address := ""
+	why, refused := strings.CutPrefix(e.Text, "-")
+	if refused && s.refusal == "" {
+		s.refusal = why
+	}
+	if len(e.Items) == 2 {
+		address = net.JoinHostPort(e.Items[0], e.Items[1])
+	}
+	switch e.Seq {
+	case askLogin:
+		// Other errors are ignored: a sentinel that needs no password also rejects AUTH.
+		if strings.HasPrefix(why, "WRONGPASS") {
+			f.lose(s, why)
+		}
+		s.refusal = ""
+	case askRoster:
+		s.offered, _ = checkin.ParseRoster(e.Text)
+		s.refusal = "" // If the other queries pass, the sentinel is polled.
+	case askStamp:
+		f.checkedIn(s, e.Text)
+	case askBefore:
+		s.before = address
+	case askEpoch:
+		f.readRecord(s, e.Items)
+	case askAfter:
+		f.conclude(s, address)
+	}
+}
+
+// readRecord parses the reply to "SENTINEL MASTER". A malformed number counts as 0, so such an epoch ranks last.
+func (f *follower) readRecord(s *source, items []string) {
+	text := func(field string) string {
+		for pair := range slices.Chunk(items, 2) {
+			if len(pair) == 2 && pair[0] == field {
+				return pair[1]
+			}
+		}
+		return ""
+	}
+	number := func(field string) uint64 {
+		n, _ := strconv.ParseUint(text(field), 10, 64)
+		return n
+	}
+	s.epoch = number("config-epoch")
+	if len(items) == 0 {
+		return
+	}
+	milliseconds := func(field string) time.Duration {
+		return time.Duration(min(number(field), math.MaxInt32)) * time.Millisecond
+	}
+	s.namedServers = text("named-servers")
+	f.isMoving.Store(text("move-from") != "")
+	s.fleet.IsStrict = number("min-sync-replicas") > 0
+	s.fleet.DownAfter = milliseconds("down-after-milliseconds")
+	s.fleet.RecoverWithin = milliseconds("recover-within-milliseconds")
+	f.setTimeouts(s.fleet)
+}
+
+// setTimeouts derives the timeouts from a sentinel's settings. Where the others differ, the largest value counts, so
+// that the result does not depend on who has answered last.
+func (f *follower) setTimeouts(fleet core.Fleet) {
+	for _, s := range f.sources {
+		fleet.IsStrict = fleet.IsStrict || s.fleet.IsStrict
+		fleet.DownAfter = max(fleet.DownAfter, s.fleet.DownAfter)
+		fleet.RecoverWithin = max(fleet.RecoverWithin, s.fleet.RecoverWithin)
+	}
+	t := fleet.Timeouts(f.options.Wait, f.options.WaitIsSet)
+	f.timeouts.Store(&t)
+	if f.options.KeepSessions && fleet.IsStrict && t.Wait <= fleet.DownAfter && !f.hasWarnedOfWait {
+		f.hasWarnedOfWait = true
+		f.log.Warn().Stringer("wait", f.options.Wait).Stringer("down_after", fleet.DownAfter).
+			Msg("A failover may outlast --wait-milliseconds, and fail clients that wait for it. Raise that option")
+	}
+}
+
+// conclude ends a polling round, whose last query returned address. The sentinel's view is updated only if the first
+// query returned the same address.
+func (f *follower) conclude(s *source, address string) {
+	v := &s.view
+	switch s.asking = false; {
+	case s.refusal != "":
+		f.note(s, s.refusal)
+	case address == "":
+		f.note(s, "names no address")
+	case address == s.before:
+		f.note(s, "")
+		v.primary = address
+		v.epoch = s.epoch
+		v.heardAt = time.Now()
+		s.roster, s.toldAt = s.offered, v.heardAt
+		s.isPolled = s.roster.Stamp == ""
+		f.review()
+		f.publishContact()
+		if !s.isPolled {
+			f.checkIn(s)
+		}
+	default:
+		s.again = s.again || !s.isPolled
+	}
+	if s.again {
+		f.ask(s)
+	}
+}
+
+// publish replaces f.route, the destination of new connections, if the sentinels' views yield another primary, or
+// another reason for having none.
+func (f *follower) publish(ctx context.Context) {
+	old, next := f.route.Load(), &route{}
+	if old == nil {
+		old = &route{end: func() {}}
+	}
+	next.primary = cmp.Or(choose(f.allegiance.views(f.sources), old.primary, time.Now()), old.primary)
+	if next.primary == "" {
+		next.why = f.troubles()
+	}
+	if next.primary == old.primary && next.why == old.why {
+		return
+	}
+	next.ctx, next.end = context.WithCancel(ctx)
+	old.end() // The old route ends first, so that two routes are never alive at once.
+	f.route.Store(next)
+	if old.ctx != nil {
+		f.moved(old)
+	}
+	if next.primary != "" {
+		f.log.Warn().Str("primary", next.primary).Msg("Forwarding to a new primary")
+	}
+}
+
+// troubles says why each sentinel names no primary.
+func (f *follower) troubles() string {
+	var all []string
+	for _, s := range f.sources {
+		all = append(all, "sentinel "+s.String()+": "+cmp.Or(s.view.trouble, "is not known to watch this fleet"))
+	}
+	return strings.Join(all, "; ")
+}

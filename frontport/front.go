@@ -1,0 +1,274 @@
+package frontport
+
+import (
+	"context"
+	"errors"
+	"io"
+	"math/rand/v2"
+	"net"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/rs/zerolog"
+	"golang.org/x/sys/unix"
+
+	"valkey/frontend/resp"
+	"valkey/frontend/web"
+	"valkey/frontport/core"
+)
+
+// Options are a front port's settings.
+type Options struct {
+	// Name is the name under which the sentinels monitor the primary.
+	Name string
+	Access
+	// Renewed, unless nil or empty, replaces Access. It may change at any time, but must not switch TLS on or off.
+	Renewed *atomic.Pointer[Access]
+	// StateFolders are where the learned sentinels may be kept, the best first.
+	StateFolders []string
+
+	// Wait is how long a client may wait for a primary before it is turned away.
+	Wait time.Duration
+	// WaitIsSet means that the operator chose Wait. Otherwise the sentinels' settings may change it; see
+	// core.Fleet.Timeouts.
+	WaitIsSet bool
+	// MaxClients limits the number of clients, including those that are waiting for a primary.
+	MaxClients int
+	// Threads is the number of event loops that forward traffic.
+	Threads int
+	Log     zerolog.Logger
+
+	KeepSessions bool
+	// HTTP serves health checks and metrics. It is nil if they are disabled.
+	HTTP *web.Server
+
+	// Standby, unless nil, is called once the sentinels have named a primary. No connection is accepted before it
+	// returns, and none at all if it reports false.
+	Standby func() bool
+	// Orders delivers Retire and Drain. If it is nil, only the context stops the front port.
+	Orders <-chan Order
+	// DrainOver is the period over which a drain spreads the closing of connections.
+	DrainOver time.Duration
+}
+
+// port is a running front port.
+type port struct {
+	options Options
+	// id and number, the TCP port for clients or 0, name this process in reports.
+	id       uint64
+	number   uint16
+	follower *follower
+	scout    scout
+	relays   []*relay
+	// turn counts relayed clients, to assign them to relays round-robin.
+	turn atomic.Uint64
+	// dispatcher is nil unless Options.KeepSessions is set.
+	dispatcher *dispatcher
+	stats      *stats
+	// lingering counts the clients that were turned away and whose connections are still open.
+	lingering atomic.Int64
+	refusals  zerolog.Logger
+	running   sync.WaitGroup
+	// stopping makes /ready fail. It is set when a drain begins, unless another process has taken over the listeners.
+	stopping atomic.Bool
+	// isFormer is set once another process has taken over the listeners.
+	isFormer atomic.Bool
+}
+
+func (f *port) timeouts() *core.Timeouts { return f.follower.timeouts.Load() }
+
+// Serve forwards the clients of the listeners until ctx ends, or until an Order has been carried out. It closes the
+// listeners and all connections.
+func Serve(ctx context.Context, o Options, listeners ...net.Listener) error {
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	f := &port{options: o, stats: new(stats), refusals: o.Log.Sample(&zerolog.BurstSampler{Burst: 1, Period: logEvery})}
+	f.id = rand.Uint64()
+	for _, l := range listeners {
+		f.number = max(f.number, addressOf(l.Addr()).Port())
+	}
+	f.scout = scout{port: f, paths: map[string]*path{}}
+	f.fitFileLimit()
+	defer func() {
+		for _, r := range f.relays {
+			r.close()
+		}
+	}()
+	for range o.Threads {
+		r, err := newRelay(f)
+		if err != nil {
+			return err
+		}
+		f.relays = append(f.relays, r)
+	}
+	f.follower = newFollower(ctx, f, func(old *route) {
+		if old.primary != "" {
+			f.stats.switches.Add(1)
+		}
+		f.wakeLoops()
+	})
+	if o.KeepSessions {
+		var err error
+		if f.dispatcher, err = newDispatcher(ctx, f); err != nil {
+			f.follower.links.Close()
+			return err
+		}
+		defer f.dispatcher.close()
+		f.dispatcher.start()
+	}
+	f.running.Go(primeCollector)
+	// Each of these goroutines ends with ctx.
+	f.running.Go(func() { f.follower.run(ctx) })
+	f.running.Go(func() { f.follower.memory.run(ctx) })
+	f.running.Go(func() { f.scout.run(ctx) })
+	for _, r := range f.relays {
+		f.running.Go(func() { r.run(ctx) })
+	}
+	if o.Standby == nil || f.awaitPrimary(ctx) && o.Standby() {
+		f.live(ctx, listeners)
+	}
+	stop()
+	closeAll(listeners)
+	f.wakeLoops()
+	f.running.Wait()
+	return nil
+}
+
+// fitFileLimit lowers MaxClients to fit the limit on open files, which the Go runtime has already raised.
+func (f *port) fitFileLimit() {
+	var limit unix.Rlimit
+	if unix.Getrlimit(unix.RLIMIT_NOFILE, &limit) == nil && limit.Cur < uint64(2*f.options.MaxClients+reservedFiles) {
+		f.options.MaxClients = max(1, (int(limit.Cur)-reservedFiles)/2)
+		f.options.Log.Warn().Int("maxclients", f.options.MaxClients).Uint64("open_files", limit.Cur).
+			Msg("The limit on open files lowers maxclients; raise it with ulimit -n or LimitNOFILE")
+	}
+}
+
+func (f *port) wakeLoops() {
+	for _, r := range f.relays {
+		r.wake()
+	}
+	if f.dispatcher != nil {
+		f.dispatcher.wake()
+	}
+}
+
+// accept takes clients until the listener is closed.
+func (f *port) accept(ctx context.Context, l net.Listener) {
+	for ctx.Err() == nil {
+		client, err := l.Accept()
+		switch {
+		case errors.Is(err, net.ErrClosed):
+			return
+		case err != nil:
+			f.warnOfAccept(err)
+			<-time.After(acceptPause)
+		default:
+			f.welcome(ctx, client)
+		}
+	}
+}
+
+func (f *port) warnOfAccept(err error) { f.refusals.Warn().Err(err).Msg("A client cannot be accepted") }
+
+// seat counts a new client, unless there are Options.MaxClients already.
+func (f *port) seat() bool {
+	if f.stats.clients.Add(1) > int64(f.options.MaxClients) {
+		f.stats.clients.Add(-1)
+		return false
+	}
+	return true
+}
+
+// welcome starts a goroutine that admits a new client or turns it away. It ends within the wait plus core.LingerMax,
+// unless it goes on to relay.encrypt.
+func (f *port) welcome(ctx context.Context, client net.Conn) {
+	if f.seat() {
+		f.running.Go(func() { f.admit(ctx, client) })
+	} else {
+		f.running.Go(func() { f.turnAway(client, errMaxClients) })
+	}
+}
+
+// admit hands a new client to the dispatcher if sessions are kept. Otherwise it dials the primary and hands both
+// connections to a relay, or turns the client away if that fails.
+func (f *port) admit(ctx context.Context, client net.Conn) {
+	if f.dispatcher != nil && f.dispatcher.admit(client) {
+		return
+	}
+	var server net.Conn
+	var via *route
+	err := f.reach(ctx, client, func(r *route, limit time.Duration) (err error) {
+		via = r
+		server, err = f.dial(r.ctx, r, core.Dial{From: entryOf(client)}, limit)
+		return err
+	})
+	if err == nil {
+		err = f.relays[f.turn.Add(1)%uint64(len(f.relays))].forward(client, server, via)
+	}
+	if err != nil {
+		f.stats.clients.Add(-1)
+		f.turnAway(client, err)
+	}
+}
+
+// reach calls connect with the current route until it succeeds, fails for good, or the wait has passed. It waits
+// and retries while no primary is known or the known one does not answer. A client that hangs up in that wait is
+// refused, since it may have timed out and be sending its requests again.
+func (f *port) reach(ctx context.Context, client net.Conn, connect func(r *route, limit time.Duration) error) error {
+	pause := core.DialPause
+	began := time.Now()
+	for {
+		r := f.follower.route.Load()
+		t := f.timeouts() // A client may have come before the first answer of a sentinel.
+		why := r.why
+		if r.primary != "" {
+			err := connect(r, min(dialMax, max(core.DialPause, t.Wait-time.Since(began))))
+			if core.IsFinal(err) {
+				return err
+			}
+			why = err.Error()
+		}
+		onSocket(client, widenWindow)
+		select {
+		case <-r.ctx.Done():
+			if ctx.Err() != nil {
+				return errStopping
+			}
+		case <-time.After(pause):
+			pause = min(2*pause, t.Retry)
+		case <-time.After(t.Wait - time.Since(began)):
+			return core.ErrNoPrimary(f.options.Name, t.Wait, why)
+		}
+		if hasLeft(client) {
+			return core.ErrNoPrimary(f.options.Name, time.Since(began).Round(time.Millisecond), why)
+		}
+	}
+}
+
+// turnAway tells a client why it is not forwarded, and closes its connection. A socket that is closed with unread input
+// is reset, which may destroy the reply. So the input is discarded for a moment first.
+func (f *port) turnAway(client net.Conn, why error) {
+	defer client.Close()
+	_ = client.SetDeadline(time.Now().Add(core.LingerMax)) // This fails only if the client has gone.
+	_, err := client.Write(f.refusal(addressOf(client.RemoteAddr()).String(), why))
+	defer f.lingering.Add(-1)
+	if f.lingering.Add(1) <= lingeringMax && err == nil && client.(halfCloser).CloseWrite() == nil {
+		_, _ = io.Copy(io.Discard, client) // EOF, a timeout and an error all mean that it is time to close.
+	}
+}
+
+// refusal counts and logs a client that is turned away, and returns the reply that tells it why.
+func (f *port) refusal(client string, why error) []byte {
+	f.stats.refused.Add(1)
+	text, ok := errors.AsType[resp.Error](why)
+	if !ok {
+		text = errFailed(why)
+	}
+	f.refusals.Warn().Str("client", client).Str("reply", string(text)).
+		Msg("A client is turned away; further ones may not be logged")
+	var w resp.Writer
+	w.Error(string(text))
+	return w.Buf
+}

@@ -1,0 +1,80 @@
+package frontport
+
+import (
+	"net/http"
+	"sync/atomic"
+
+	"valkey/frontend/web"
+	"valkey/frontport/core"
+)
+
+// stats holds the front port's gauges and counters, which /metrics reports.
+type stats struct {
+	// clients counts the clients that are being forwarded or are waiting for a primary.
+	clients atomic.Int64
+	// pools has the sums over all pools of kept sessions.
+	pools [core.MetricCount]atomic.Int64
+
+	refused, switches atomic.Int64
+	// deadFlows counts the connections without pings that were closed because the server acknowledged nothing.
+	deadFlows atomic.Int64
+}
+
+// addRoutes registers the front port's HTTP endpoints with w.
+func (f *port) addRoutes(w *web.Server) {
+	w.Check("/health", func(web.Request) web.Verdict { return web.Verdict{} })
+	w.Check("/ready", func(web.Request) (v web.Verdict) {
+		if f.stopping.Load() {
+			return web.Failed("the front port is shutting down")
+		}
+		if f.stats.pools[core.CutOffLinks].Load() > 0 {
+			return web.Failed("the link to the primary is silent")
+		}
+		if r := f.follower.route.Load(); r.primary == "" {
+			v = web.Failed("no sentinel has named a primary")
+			v.Detail = r.why
+		}
+		return v
+	})
+	// This is no part of /ready: an outage of the sentinels would take every front port out of service.
+	w.Check("/following", func(web.Request) (v web.Verdict) {
+		if f.follower.contact.Load().reached == 0 {
+			v = web.Failed("no sentinel is in reach")
+		}
+		return v
+	})
+	w.Handle("/metrics", f.metrics)
+	w.Handle("/", func(web.Request) web.Reply {
+		return web.Text(http.StatusNotFound, "a front port has /health, /ready, /following and /metrics")
+	})
+}
+
+func (f *port) metrics(web.Request) web.Reply {
+	var m web.Metrics
+	s, primary := f.stats, f.follower.route.Load().primary
+	value := func(n *atomic.Int64) float64 { return float64(n.Load()) }
+	sum := func(of core.Metric) float64 { return value(&s.pools[of]) }
+	m.Gauge("up", "Always 1: the process has answered.", 1)
+	m.Flag("front_primary_known", "Whether a sentinel has named the primary.", primary != "",
+		"master_name", f.options.Name, "master_address", primary)
+	c := f.follower.contact.Load()
+	m.Gauge("front_sentinels_known", "Sentinels of the fleet.", float64(c.known))
+	m.Gauge("front_sentinels_reached", "Sentinels that name the primary to this front port.", float64(c.reached))
+	m.Gauge("front_servers_unreached", "Servers that answer the sentinels, but not this front port.",
+		float64(len(f.scout.lostServers())))
+	m.Gauge("front_clients", "Clients that wait or are forwarded.", value(&s.clients))
+	m.Gauge("front_max_clients", "The limit on clients.", float64(f.options.MaxClients))
+	m.Gauge("front_sessions", "Clients whose sessions are kept.", sum(core.Sessions))
+	m.Gauge("front_detached_sessions", "Kept sessions that wait for a primary.", sum(core.Detached))
+	m.Gauge("front_links", "Connections to servers that kept sessions share.", sum(core.Links))
+	m.Gauge("front_silent_links", "Links on which the primary does not answer.", sum(core.SilentLinks))
+	m.Counter("front_dead_links_total", "Connections to servers that were given up for their silence.",
+		sum(core.DeadLinks)+value(&s.deadFlows))
+	m.Counter("front_primary_changes_total", "Changes of the primary's address.", value(&s.switches))
+	m.Counter("front_refused_clients_total", "New clients that were turned away.", value(&s.refused))
+	m.Counter("front_moved_sessions_total", "Times that a session has resumed on another process.", sum(core.Moved))
+	m.Counter("front_recovered_sessions_total", "Times that a busy session has outlasted a crash.",
+		sum(core.Recovered))
+	m.Counter("front_closed_sessions_total", "Sessions that have ended with their server's connection.", sum(core.Closed))
+	return m.Reply()
+}

@@ -1,0 +1,86 @@
+package frontport
+
+import "time"
+
+const (
+	// chunkBytes is the size of a relay's read. It also bounds what a relay buffers for a socket that accepts no more,
+	// because the relay then stops reading from the other side.
+	chunkBytes = 64 << 10
+	// eventsMax is the most epoll events that a relay or a loop fetches at once.
+	eventsMax = 256
+	// handedMax is the capacity of the channel that passes new connections to a relay, or jobs to a loop.
+	handedMax = 256
+
+	// askPeriod is the interval between polls of a sentinel that takes no check-ins. Its events trigger extra polls.
+	askPeriod = 250 * time.Millisecond
+	// answerMax is how long a sentinel may take to answer before it is disconnected and dialed again. It includes
+	// checkin.HoldMin.
+	answerMax = 2 * time.Second
+	// viewMemory is how long a lost sentinel's last answer still counts while a majority of the sentinels answers.
+	viewMemory = 10 * time.Second
+	// The pause between two lookups of a server's name doubles from learnPauseMin to learnPauseMax.
+	learnPauseMin = time.Second
+	learnPauseMax = 2 * time.Minute
+	// dialMax is the timeout of one attempt to connect to the primary.
+	dialMax = time.Second
+	// The kernel probes an idle connection to a server, so that its silence shows. It gives up after the most probes
+	// that Linux allows, which is about when a server with the default tcp-keepalive does.
+	keepAliveEvery  = 5 * time.Second
+	keepAliveProbes = 127
+	// acceptPause is the delay after a failed accept, as when file descriptors run out.
+	acceptPause = 50 * time.Millisecond
+	// logEvery is the minimum interval between log lines about clients that were turned away.
+	logEvery = 10 * time.Second
+
+	// lingeringMax limits how many refused clients at a time stay connected (for core.LingerMax) to read the error.
+	// Further ones are closed at once.
+	lingeringMax = 64
+	// reservedFiles is the number of file descriptors held back in addition to the two for each client.
+	reservedFiles = 256
+)
+
+// Limits of learning the fleet, and of reporting on it.
+const (
+	// startMax is how long a start waits for more answers than those of a minority of the sentinels.
+	startMax = 200 * time.Millisecond
+	// succeedAfter is how long other sentinels must answer, and the group stay silent, before they may replace it.
+	succeedAfter = 3 * time.Second
+	// strandedAfter is how long no sentinel must answer before the servers and the log are told.
+	strandedAfter = 3 * time.Second
+	// rewriteAfter is the pause after a failed write of the learned sentinels.
+	rewriteAfter = 10 * time.Second
+
+	// scoutEvery is the least time between two visits to a server, and visitEvery the usual one. A TLS handshake costs
+	// the server far more.
+	scoutEvery        = time.Second
+	visitEvery        = 10 * time.Second
+	visitWithTLSEvery = time.Minute
+	// revisitAfter is the pause between visits, without TLS, to a server that is lost.
+	revisitAfter = 2 * time.Second
+	// visitMax limits a visit's dial, and then its answer. It allows for one lost packet.
+	visitMax = 1500 * time.Millisecond
+	// lostAfterVisits is how many visits in a row must fail before a server counts as lost.
+	lostAfterVisits = 2
+)
+
+// Limits of the event loops for kept sessions.
+const (
+	// looksMax is the most extra polls for ready sockets that one iteration of a loop makes before it writes to the
+	// multiplexed server connections.
+	looksMax = 4
+	// acceptMax is how many clients a loop accepts from one listener in a turn.
+	acceptMax = 64
+	// linksMax limits the number of a server's event loops over which sessions are spread, each reached by its own
+	// multiplexed connection.
+	linksMax = 128
+
+	// handshakeMax limits a client's TLS handshake.
+	handshakeMax = 10 * time.Second
+	// handshakeStuckAfter is the time after which a TLS handshake with a server has probably lost a packet twice.
+	handshakeStuckAfter = 400 * time.Millisecond
+	// probeEvery is the interval after which a primary that did not support kept sessions, or multiplexed connections, is
+	// asked again.
+	probeEvery = time.Minute
+	// renewEvery is the interval between checks of the certificate files for changes.
+	renewEvery = time.Second
+)

@@ -1,0 +1,147 @@
+package frontport
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"valkey/internal/vfs"
+	"valkey/protocol/checkin"
+)
+
+// memory keeps the learned fleet over a restart. A goroutine of its own writes, so that no failover waits for a disk.
+type memory struct {
+	// folders are tried in turn.
+	folders []string
+	log     zerolog.Logger
+	// last is what the follower has last loaded or passed on.
+	last memo
+	// unwritten has a capacity of 1, and holds the newest memo.
+	unwritten chan memo
+}
+
+// memo is a file's name and content. Without content, there is to be no file.
+type memo struct{ file, text string }
+
+// fileFor names the file after the options, so that another list starts afresh: it may mean another fleet.
+func fileFor(name string, seeds []Address) string {
+	var list []string
+	for _, a := range seeds {
+		list = append(list, a.String())
+	}
+	slices.Sort(list)
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q", name, list))
+	return fmt.Sprintf("sentinels-%x.json", sum[:8])
+}
+
+// load returns the fleet in the newest file of that name, or an empty one. Later calls of keep are for that file.
+func (m *memory) load(file string) checkin.Fleet {
+	m.last = memo{file: file}
+	path, writtenAt := "", time.Time{}
+	for _, folder := range m.folders {
+		info, err := os.Stat(filepath.Join(folder, file))
+		if err == nil && info.Mode().IsRegular() && isPrivate(info) && info.ModTime().After(writtenAt) {
+			path, writtenAt = filepath.Join(folder, file), info.ModTime()
+		}
+	}
+	if path == "" {
+		return checkin.Fleet{}
+	}
+	text, err := vfs.ReadFile(vfs.OS{}, path, checkin.BytesMax)
+	m.last.text = string(text)
+	roster, ok := checkin.ParseRoster(m.last.text)
+	if !ok {
+		m.log.Warn().Err(err).Str("file", path).Msg("The learned sentinels are unreadable; starting from --sentinels")
+	} else {
+		m.log.Info().Str("file", path).Msg("Asking the sentinels that were learned earlier too")
+	}
+	return roster.Fleet
+}
+
+// isPrivate reports whether only this user can have written a file, which decides who gets the password.
+func isPrivate(info fs.FileInfo) bool {
+	stat, ok := info.Sys().(*syscall.Stat_t)
+	return ok && int(stat.Uid) == os.Geteuid() && info.Mode().Perm()&0o002 == 0
+}
+
+// keep has the fleet written, or the file removed if it is nil. It never blocks.
+func (m *memory) keep(fleet *checkin.Fleet) {
+	next := memo{file: m.last.file}
+	if fleet != nil {
+		next.text = (&checkin.Roster{Fleet: *fleet}).String()
+	}
+	if next == m.last {
+		return
+	}
+	m.last = next
+	select {
+	case <-m.unwritten:
+	default:
+	}
+	m.unwritten <- next
+}
+
+// run writes until ctx ends. It repeats a failed write, and logs only the first failure of a row.
+func (m *memory) run(ctx context.Context) {
+	var next memo
+	var again <-chan time.Time
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case next = <-m.unwritten:
+		case <-again:
+		}
+		err := m.write(next)
+		if err != nil && again == nil {
+			m.log.Warn().Err(err).
+				Msg("The learned sentinels will not outlast a restart; name a writable folder in STATE_DIRECTORY")
+		}
+		again = nil
+		if err != nil {
+			again = time.After(rewriteAfter)
+		}
+	}
+}
+
+func (m *memory) write(next memo) error {
+	if next.text == "" {
+		for _, folder := range m.folders {
+			_ = os.Remove(filepath.Join(folder, next.file)) // A file that stays is only outdated.
+		}
+		return nil
+	}
+	err := errors.New("there is no folder")
+	for _, folder := range m.folders {
+		if err = writeShared(folder, next); err == nil {
+			break
+		}
+	}
+	return err
+}
+
+// writeShared replaces a file that other front ports may be replacing too.
+func writeShared(folder string, next memo) error {
+	if err := os.MkdirAll(folder, 0o700); err != nil {
+		return err
+	}
+	f, err := os.CreateTemp(folder, next.file+".*")
+	if err != nil {
+		return err
+	}
+	defer os.Remove(f.Name()) //nolint:errcheck // After the rename it is gone.
+	_, err = f.WriteString(next.text)
+	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
+		return err
+	}
+	return os.Rename(f.Name(), filepath.Join(folder, next.file))
+}

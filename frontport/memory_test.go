@@ -1,0 +1,52 @@
+package frontport
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"reflect"
+	"testing"
+
+	"github.com/rs/zerolog"
+
+	"valkey/protocol/checkin"
+)
+
+func TestMemoryPassesOverWhatItCannotUse(t *testing.T) {
+	folder, file := filepath.Join(t.TempDir(), "missing"), fileFor("m", []Address{{"a", 1}, {"b", 1}})
+	m := memory{folders: []string{"/dev/null/unwritable", folder}, log: zerolog.Nop(), unwritten: make(chan memo, 1)}
+	path := filepath.Join(folder, file)
+	for name, spoil := range map[string]func() error{
+		"damaged":         func() error { return os.Truncate(path, 20) },
+		"open to anybody": func() error { return os.Chmod(path, 0o666) },
+		"given up":        func() error { return m.write(memo{file: file}) },
+	} {
+		m.load(file)
+		m.keep(&checkin.Fleet{Group: "outdated"})
+		m.keep(&checkin.Fleet{Group: "g"})
+		err := m.write(<-m.unwritten)
+		if m.load(fileFor("m", []Address{{"b", 1}, {"a", 1}})).Group != "g" || m.load(fileFor("m", nil)).Group != "" {
+			t.Errorf("the file does not go with the list: %v", err)
+		}
+		if err := errors.Join(err, spoil()); err != nil || m.load(file).Group != "" {
+			t.Errorf("a file that is %s is used: %v", name, err)
+		}
+	}
+}
+
+// TestMemoryReadsAReleasedFile has the name and the content that release 0.8.0 writes.
+func TestMemoryReadsAReleasedFile(t *testing.T) {
+	const text = `{"group":"g","members":[{"id":"i","address":"c:1"}],"servers":["s:1"],"tls":true}`
+	folder := t.TempDir()
+	if err := os.WriteFile(filepath.Join(folder, "sentinels-18f3ffd95d270eb9.json"), []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	m := memory{folders: []string{folder}, log: zerolog.Nop()}
+	got := m.load(fileFor("m", []Address{{"a", 1}, {"b", 1}}))
+	want := checkin.Fleet{
+		Group: "g", Members: []checkin.Member{{ID: "i", Address: "c:1"}}, Servers: []string{"s:1"}, UsesTLS: true,
+	}
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+}

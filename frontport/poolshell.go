@@ -1,0 +1,109 @@
+package frontport
+
+import (
+	"context"
+	"math/rand/v2"
+	"net/netip"
+	"time"
+
+	"valkey/frontport/core"
+	"valkey/protocol/keep"
+)
+
+// poolShell implements core.Shell for a loop's pool.
+type poolShell struct {
+	loop *loop
+	// turn rotates through the link numbers, to assign sessions to links round-robin.
+	turn int
+}
+
+func (s *poolShell) TakesLinks() bool { return s.loop.route.takesLinks() }
+
+// NextLinkNumber rotates through just enough numbers that the front port's loops together reach every event loop of the
+// server.
+func (s *poolShell) NextLinkNumber() uint32 {
+	d := s.loop.dispatcher
+	each := (int(d.serverLoops.Load()) + len(d.loops) - 1) / len(d.loops)
+	s.turn = (s.turn + 1) % max(each, 1)
+	return d.firstNumber + uint32(s.loop.index+s.turn*len(d.loops))
+}
+
+func (s *poolShell) DialLink(k *core.Link, how core.Dial) (cancel func()) {
+	d, via := s.loop.dispatcher, s.loop.route
+	ctx, cancel := context.WithCancel(via.ctx)
+	stuckAt := via.stuckHandshakeAt.Load()
+	wasStuck := how.IsSpare && stuckAt != nil && time.Since(*stuckAt) < handshakeMax
+	how.SmallPackets = how.SmallPackets || wasStuck
+	var level keep.LinkLevel
+	dial := func() (w *wire, err error) {
+		w, level, err = d.dialLink(ctx, via, how, dialMax)
+		if wasStuck && err == nil {
+			d.port.refusals.Warn().Str("primary", via.primary).
+				Msg("A TLS handshake was stuck, and one with small packets has passed. If the primary has not stalled, " +
+					"check the path's MTU")
+		}
+		return w, err
+	}
+	name := rand.Uint64() | 1 // The runtime's generator is ChaCha8, so nobody can predict it.
+	s.connect(k, dial, func(w *wire) { k.Connected(w, level, name) })
+	return cancel
+}
+
+func (s *poolShell) DialOwn(o *core.OwnLink, from core.Entry) {
+	d, via := s.loop.dispatcher, s.loop.route
+	dial := func() (*wire, error) { return d.dialWire(via.ctx, via, core.Dial{From: from}, dialMax, nil) }
+	s.connect(o, dial, func(w *wire) {
+		s.loop.ownLinks.add(w, o, via)
+		o.Connected(w)
+	})
+}
+
+// serverLink is a core.Link or a core.OwnLink.
+type serverLink interface {
+	core.Owner
+	Fail(why error)
+}
+
+// connect runs dial on a new goroutine, which ends with the route at the latest. The loop then calls connected or
+// k.Fail.
+func (s *poolShell) connect(k serverLink, dial func() (*wire, error), connected func(*wire)) {
+	l, d := s.loop, s.loop.dispatcher
+	if d.ctx.Err() != nil { // The loop is closing its sessions.
+		return
+	}
+	d.port.running.Go(func() {
+		w, err := dial()
+		if err != nil {
+			l.post(d.ctx, func() { k.Fail(err) })
+			return
+		}
+		adopt := func() {
+			l.add(w, k)
+			connected(w)
+		}
+		if !l.post(d.ctx, adopt) {
+			w.Close()
+		}
+	})
+}
+
+func (s *poolShell) DoubtSupport() { s.loop.route.support.Store(nil) }
+
+func (s *poolShell) Count(m core.Metric, delta int64) {
+	s.loop.dispatcher.port.stats.pools[m].Add(delta)
+}
+
+func (s *poolShell) Refusal(client netip.AddrPort, why error) []byte {
+	return s.loop.dispatcher.port.refusal(client.String(), why)
+}
+
+func (s *poolShell) Abandoned(client netip.AddrPort, why error) {
+	s.loop.dispatcher.port.refusals.Warn().Stringer("client", client).Err(why).
+		Msg("A session cannot continue; further ones may not be logged")
+}
+
+func (s *poolShell) Separated() {
+	s.loop.dispatcher.port.options.Log.Warn().Str("primary", s.loop.route.primary).
+		Msg("Links keep failing while small packets pass, so sessions get separate ones. " +
+			"The path probably drops large packets; check its MTU")
+}

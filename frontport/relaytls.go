@@ -1,0 +1,61 @@
+package frontport
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+
+	"golang.org/x/sys/unix"
+)
+
+// encrypt relays a client of the Unix socket, which speaks no TLS, to a server that does. The relay gets one end of a
+// socket pair in place of the client, and so watches and drains this connection like any other:
+//
+//	client ──▶ encrypt ──▶ socket pair ──▶ relay ──▶ server
+//
+// It returns when the connection has ended. After an error, the client is untouched and still counted.
+func (r *relay) encrypt(client, server net.Conn, via *route) error {
+	near, far, err := socketPair()
+	if err != nil {
+		return errors.Join(err, server.Close())
+	}
+	defer near.Close()
+	if err := r.adopt(far, server, &end{via: via, isStandIn: true}); err != nil {
+		return errors.Join(err, far.Close())
+	}
+	ctx, cancel := context.WithTimeout(via.ctx, r.port.timeouts().Wait)
+	defer cancel()
+	encrypted := tls.Client(near, r.port.follower.tls.Load())
+	if err := encrypted.HandshakeContext(ctx); err != nil {
+		return fmt.Errorf("TLS handshake with the primary: %w", err)
+	}
+	defer r.port.stats.clients.Add(-1)
+	defer client.Close()
+	defer context.AfterFunc(via.ctx, func() { _ = client.Close() })() // The client may have stopped reading.
+
+	// An error in either direction only ends it. The goroutine ends when client and near are closed.
+	r.port.running.Go(func() {
+		_, _ = io.Copy(encrypted, client)
+		_, _ = encrypted.CloseWrite(), near.(halfCloser).CloseWrite()
+	})
+	_, _ = io.Copy(client, encrypted)
+	return nil
+}
+
+func socketPair() (near, far net.Conn, err error) {
+	fds, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
+	if err != nil {
+		return nil, nil, os.NewSyscallError("socketpair", err)
+	}
+	if near, err = connOf(fds[0]); err != nil {
+		return nil, nil, errors.Join(err, unix.Close(fds[1]))
+	}
+	if far, err = connOf(fds[1]); err != nil {
+		return nil, nil, errors.Join(err, near.Close())
+	}
+	return near, far, nil
+}
