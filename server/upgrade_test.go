@@ -12,8 +12,8 @@ import (
 	"testing"
 
 	"valkey/configs"
+	"valkey/configs/upgrade"
 	"valkey/frontend/resp"
-	"valkey/internal/upgrade"
 	"valkey/internal/vfs"
 	"valkey/testenv"
 )

@@ -11,8 +11,8 @@ import (
 	"valkey/cli/remote"
 	"valkey/cli/sentinels"
 	"valkey/configs"
+	"valkey/configs/upgrade"
 	"valkey/frontend/resp"
-	"valkey/internal/upgrade"
 	"valkey/internal/vfs"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"valkey/configs"
-	"valkey/internal/upgrade"
+	"valkey/configs/upgrade"
 	"valkey/server/engine"
 )
 

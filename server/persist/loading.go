@@ -10,8 +10,8 @@ import (
 	"sync/atomic"
 
 	"valkey/configs"
+	"valkey/configs/upgrade"
 	"valkey/internal/clock"
-	"valkey/internal/upgrade"
 	"valkey/internal/vfs"
 	"valkey/server/commands/scripting"
 	"valkey/server/engine"

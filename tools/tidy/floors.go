@@ -135,7 +135,7 @@ var rooms = []room{
 	{path: "store/packed", floor: 0, may: []string{}, pure: true},
 	{path: "store/...", floor: 1, may: []string{"store/...", "store/bits", "store/packed"}, pure: true, same: true},
 
-	{path: "internal/upgrade", floor: 2, may: []string{"configs", "frontend/resp"}, pure: true},
+	{path: "configs/upgrade", floor: 2, may: []string{"configs", "frontend/resp"}, pure: true},
 	{path: "frontend/acl", floor: 2, may: []string{"frontend/command", "frontend/resp"}, pure: true},
 	{path: "frontend/netloop", floor: 2, may: []string{"frontend/resp", "internal/sockets"}},
 	{path: "frontend/certs", floor: 2, may: []string{"internal/vfs"}},
@@ -299,7 +299,7 @@ var rooms = []room{
 		"cli/client", "cli/remote", "cli/report", "cli/sentinels", "configs", "protocol/outlook", "frontend/resp",
 	}},
 	{path: "cli/upgradecheck", floor: 4, may: []string{
-		"cli/options", "cli/remote", "cli/sentinels", "configs", "frontend/resp", "internal/upgrade", "internal/vfs",
+		"cli/options", "cli/remote", "cli/sentinels", "configs", "frontend/resp", "configs/upgrade", "internal/vfs",
 	}},
 	{path: "cli/dumps", floor: 4, may: []string{
 		"cli/client", "cli/manual", "cli/remote", "cli/report", "cli/sentinels", "store/...", "internal/vfs",

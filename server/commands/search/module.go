@@ -9,10 +9,10 @@ import (
 	"strings"
 
 	"valkey/configs"
+	"valkey/configs/upgrade"
 	"valkey/frontend/acl"
 	"valkey/frontend/command"
 	"valkey/frontend/resp"
-	"valkey/internal/upgrade"
 	"valkey/server/engine"
 	"valkey/server/engine/observe"
 	"valkey/server/peer"

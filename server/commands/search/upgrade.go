@@ -1,6 +1,6 @@
 package search
 
-import "valkey/internal/upgrade"
+import "valkey/configs/upgrade"
 
 // Indexes implements upgrade.Catalog.
 func (m *module) Indexes() (all []upgrade.Index) {
