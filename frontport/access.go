@@ -3,24 +3,12 @@ package frontport
 import (
 	"cmp"
 	"crypto/tls"
-	"net"
-	"strconv"
+
+	"valkey/frontport/core/discovery"
 )
 
 // Address is where a sentinel listens.
-type Address struct {
-	Host string
-	Port int
-}
-
-func (a Address) String() string { return net.JoinHostPort(a.Host, strconv.Itoa(a.Port)) }
-
-// parseAddress reads a host:port that package checkin has checked.
-func parseAddress(text string) Address {
-	host, port, _ := net.SplitHostPort(text)
-	n, _ := strconv.Atoi(port)
-	return Address{host, n}
-}
+type Address = discovery.Address
 
 // Access is how a front port finds its fleet, and is let in. It can change without closing a client.
 type Access struct {

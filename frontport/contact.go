@@ -5,78 +5,61 @@ import (
 	"strings"
 	"time"
 
+	"valkey/frontport/core/discovery"
 	"valkey/protocol/checkin"
 )
 
 // contact is how a front port stands with its sentinels. The follower publishes a new one on each tick.
 type contact struct {
-	known, reached int
-	// isStranded is set once none has been reached for strandedAfter.
-	isStranded bool
+	discovery.Contact
 	// servers are those for the scout to visit.
-	servers   []string
-	usesTLS   bool
-	isCrowded bool
+	servers []string
+	usesTLS bool
 }
 
 // publishContact replaces f.contact.
 func (f *follower) publishContact() {
-	a, c := &f.allegiance, new(contact)
-	c.known = count(f.sources, func(s *source) bool { return !s.hasLeft })
-	c.reached = count(f.sources, func(s *source) bool { return s.answers() && a.believes(s) })
-	c.isCrowded = slices.ContainsFunc(f.sources, func(s *source) bool { return s.roster.IsCrowded })
-	r := f.route.Load()
-	if a.fleet.Group != "" {
-		c.known = len(a.fleet.Members)
-		c.reached = max(c.known-len(a.lost(&a.fleet, f.sources)), min(c.reached, 1))
-		c.servers, c.usesTLS = a.fleet.Servers, a.fleet.UsesTLS
+	c, fleet := &contact{Contact: f.tracker.Contact(f.port.now())}, f.tracker.Fleet()
+	if fleet.Group != "" {
+		c.servers, c.usesTLS = fleet.Servers, fleet.UsesTLS
 	}
-	if c.reached > 0 {
-		f.reachedAt = time.Now()
-	}
-	c.isStranded = time.Since(f.reachedAt) >= strandedAfter
 	// Without a roster, only kept sessions show whether the primary uses TLS.
-	if known := r.support.Load(); c.isStranded && c.servers == nil && known != nil && known.keeps {
+	r := f.route.Load()
+	if known := r.support.Load(); c.IsStranded && c.servers == nil && known != nil && known.keeps {
 		c.servers, c.usesTLS = []string{r.primary}, f.options.SessionTLS != nil
 	}
-	if before := f.contact.Swap(c); c.isStranded && !before.isStranded {
-		f.log.Error().Str("cause", f.troubles()).Msg("No sentinel is in reach, so a failover would not be followed")
+	if before := f.contact.Swap(c); c.IsStranded && !before.IsStranded {
+		f.log.Error().Str("cause", f.tracker.Troubles()).Msg("No sentinel is in reach, so a failover would not be followed")
 	}
+	f.logMembers(fleet)
 }
 
-// review applies the last answers to the allegiance, and logs a change of the members.
-func (f *follower) review() {
-	a := &f.allegiance
-	before := a.fleet
-	a.reachesServer = f.port.scout.reachesAny.Load()
-	a.review(f.sources, time.Now())
-	if a.fleet.Group == before.Group && slices.Equal(a.fleet.Members, before.Members) {
+// logMembers logs a change of the group or its members.
+func (f *follower) logMembers(fleet checkin.Fleet) {
+	if fleet.Group == f.logged.Group && slices.Equal(fleet.Members, f.logged.Members) {
 		return
 	}
+	f.logged = fleet
 	var addresses []string
-	for _, m := range a.fleet.Members {
+	for _, m := range fleet.Members {
 		addresses = append(addresses, m.Address)
 	}
-	f.log.Info().Str("group", a.fleet.Group).Strs("sentinels", addresses).Msg("Learned the group's sentinels")
+	f.log.Info().Str("group", fleet.Group).Strs("sentinels", addresses).Msg("Learned the group's sentinels")
 }
 
-// remember keeps the fleet for the next start, if --sentinels does not say the same.
+// remember keeps the fleet for the next start.
 func (f *follower) remember() {
-	switch a := &f.allegiance; {
-	case !a.isPastStart:
-	case a.exceedsSeeds(f.sources):
-		f.memory.keep(&a.fleet)
-	case count(f.sources, (*source).answers) == len(f.sources):
-		f.memory.keep(nil)
+	if fleet, isKnown := f.tracker.Memory(); isKnown {
+		f.memory.keep(fleet)
 	}
 }
 
 // checkIn reports to s, which answers when something has changed, or after its hold.
 func (f *follower) checkIn(s *source) {
 	words := []string{"SENTINEL", "FRONT", f.options.Name, s.roster.Stamp}
-	if f.allegiance.believes(s) {
+	if lost, isBelieved := f.tracker.LostFrom(s.Address); isBelieved {
 		report := f.port.describe()
-		report.LostSentinels = f.allegiance.lost(&s.roster.Fleet, f.sources)
+		report.LostSentinels = lost
 		words = append(words, report.String())
 	}
 	s.asking, s.askedAt = true, time.Now()
@@ -87,7 +70,7 @@ func (f *follower) checkIn(s *source) {
 func (f *follower) checkedIn(s *source, stamp string) {
 	switch s.asking = false; {
 	case stamp == s.roster.Stamp:
-		s.view.heardAt = time.Now()
+		f.tracker.Confirm(s.Address, f.port.now())
 		f.checkIn(s)
 	case !strings.HasPrefix(stamp, "-"):
 		f.ask(s)

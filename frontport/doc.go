@@ -14,7 +14,7 @@
 // # Terms
 //
 //   - route: the primary's address, or the reason why none is known. The follower replaces it when either changes.
-//   - seed: an address in --sentinels. The allegiance adds the rest of the group, and says whom to believe.
+//   - seed: an address in --sentinels. Package discovery adds the rest of the group, and says whom to believe.
 //   - relay: an event loop that copies bytes between pairs of sockets without parsing them.
 //   - session, link and stream: see package core, which has all their rules. This package gives it sockets and time.
 //

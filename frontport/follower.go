@@ -1,7 +1,6 @@
 package frontport
 
 import (
-	"cmp"
 	"context"
 	"crypto/tls"
 	"math"
@@ -15,6 +14,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"valkey/frontport/core"
+	"valkey/frontport/core/discovery"
 	"valkey/internal/names"
 	"valkey/protocol/checkin"
 	"valkey/sentinel/link"
@@ -57,16 +57,8 @@ type source struct {
 	Address
 	// number identifies its connections in follower.links.
 	number uint64
-	view   view
-	// roster came with view, at toldAt. It is empty for a stock or older sentinel.
+	// roster came with its last answer. It is empty for a stock or older sentinel.
 	roster checkin.Roster
-	toldAt time.Time
-	// answersSince is when the current row of answers began.
-	answersSince time.Time
-	// hasLeft is set once the fleet has given this address up.
-	hasLeft bool
-	// hadMember is set once a member has answered here.
-	hadMember bool
 	dialogue
 }
 
@@ -115,11 +107,11 @@ type follower struct {
 	numbered uint64
 	route    atomic.Pointer[route]
 
-	allegiance allegiance
-	memory     memory
-	contact    atomic.Pointer[contact]
-	// reachedAt is when a sentinel was last in reach, or the start.
-	reachedAt time.Time
+	tracker discovery.Tracker
+	memory  memory
+	contact atomic.Pointer[contact]
+	// logged is the group whose members the log has last named.
+	logged checkin.Fleet
 
 	// timeouts follow from the options and the sentinels' settings.
 	timeouts atomic.Pointer[core.Timeouts]
@@ -139,9 +131,9 @@ type follower struct {
 
 func newFollower(ctx context.Context, p *port, moved func(old *route)) *follower {
 	o := &p.options
-	f := &follower{options: o, log: o.Log, moved: moved, members: members{}, port: p, reachedAt: time.Now()}
+	f := &follower{options: o, log: o.Log, moved: moved, members: members{}, port: p}
 	f.memory = memory{folders: o.StateFolders, log: o.Log, unwritten: make(chan memo, 1)}
-	f.contact.Store(&contact{known: len(o.Sentinels)})
+	f.contact.Store(&contact{Contact: discovery.Contact{Known: len(o.Sentinels)}})
 	f.names.Warn = func(address string) { f.log.Warn().Str("peer", address).Msg(names.Warning) }
 	f.links = link.New(link.Dialer{Names: &f.names})
 	f.followAccess()
@@ -160,7 +152,6 @@ func (f *follower) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-ticks.C:
-			f.review()
 			f.tend()
 			f.remember()
 			f.publishContact()
@@ -187,11 +178,9 @@ func (f *follower) followAccess() {
 	if file == f.memory.last.file {
 		return
 	}
-	f.allegiance = allegiance{seeds: next.Sentinels, fleet: f.memory.load(file), beganAt: time.Now()}
-	for _, s := range f.sources {
-		s.hasLeft = false
-	}
-	f.setSources(f.allegiance.addresses(f.sources))
+	f.tracker.Start(next.Sentinels, f.memory.load(file), f.port.now())
+	f.logged = f.tracker.Fleet()
+	f.setSources(f.tracker.Addresses())
 }
 
 // setSources adds and drops sources, so that there is one for each of the addresses.
@@ -206,7 +195,7 @@ func (f *follower) setSources(addresses []Address) {
 	for _, a := range addresses {
 		if !slices.ContainsFunc(f.sources, func(s *source) bool { return s.Address == a }) {
 			f.numbered++
-			f.sources = append(f.sources, &source{Address: a, number: f.numbered, view: view{trouble: unasked}})
+			f.sources = append(f.sources, &source{Address: a, number: f.numbered})
 		}
 	}
 }
@@ -214,12 +203,10 @@ func (f *follower) setSources(addresses []Address) {
 // tend dials missing connections, drops sentinels that do not answer, and polls the others.
 func (f *follower) tend() {
 	f.followAccess()
-	f.setSources(f.allegiance.addresses(f.sources))
+	f.tracker.ReachesServer = f.port.scout.reachesAny.Load()
+	f.tracker.Tick(f.port.now())
+	f.setSources(f.tracker.Addresses())
 	for _, s := range f.sources {
-		if f.allegiance.shuns(s, f.sources) {
-			f.lose(s, "has left the group")
-			continue
-		}
 		if s.asking && time.Since(s.askedAt) > answerMax+s.roster.Hold()-checkin.HoldMin {
 			f.lose(s, "does not answer")
 		}
@@ -264,19 +251,12 @@ func (f *follower) hangUp(s *source) {
 	s.dialogue = dialogue{}
 }
 
-// note records why the last poll of s failed ("" for success), and logs when it starts or stops failing.
+// note records why s names no primary, and logs that unless its last poll has failed too.
 func (f *follower) note(s *source, trouble string) {
-	v, at := &s.view, s.String()
-	if trouble != "" && (v.trouble == "" || v.trouble == unasked) {
-		f.log.Warn().Str("sentinel", at).Str("cause", trouble).Msg("A sentinel does not name the primary")
-	} else if trouble == "" && v.trouble != "" {
-		s.answersSince = time.Now()
-		f.log.Info().Str("sentinel", at).Msg("A sentinel names the primary")
+	if f.tracker.Lose(s.Address, trouble, f.port.now()) {
+		f.log.Warn().Stringer("sentinel", s.Address).Str("cause", trouble).Msg("A sentinel does not name the primary")
 	}
-	v.trouble = trouble
 }
-
-const unasked = "has not answered yet"
 
 // ask begins a polling round with s, unless one is under way.
 func (f *follower) ask(s *source) {
@@ -310,7 +290,6 @@ func (f *follower) take(e link.Event) {
 		}
 	case e.Kind == link.Down:
 		f.lose(s, e.Text)
-		f.review()
 	case e.Kind == link.Up:
 		s.up = true
 		f.links.Send(e.Link, askLogin, f.access.login())
@@ -400,20 +379,16 @@ func (f *follower) setTimeouts(fleet core.Fleet) {
 // conclude ends a polling round, whose last query returned address. The sentinel's view is updated only if the first
 // query returned the same address.
 func (f *follower) conclude(s *source, address string) {
-	v := &s.view
 	switch s.asking = false; {
 	case s.refusal != "":
 		f.note(s, s.refusal)
 	case address == "":
 		f.note(s, "names no address")
 	case address == s.before:
-		f.note(s, "")
-		v.primary = address
-		v.epoch = s.epoch
-		v.heardAt = time.Now()
-		s.roster, s.toldAt = s.offered, v.heardAt
-		s.isPolled = s.roster.Stamp == ""
-		f.review()
+		s.roster, s.isPolled = s.offered, s.offered.Stamp == ""
+		if f.tracker.Hear(s.Address, discovery.Answer{Primary: address, Epoch: s.epoch, Roster: s.roster}, f.port.now()) {
+			f.log.Info().Stringer("sentinel", s.Address).Msg("A sentinel names the primary")
+		}
 		f.publishContact()
 		if !s.isPolled {
 			f.checkIn(s)
@@ -433,9 +408,9 @@ func (f *follower) publish(ctx context.Context) {
 	if old == nil {
 		old = &route{end: func() {}}
 	}
-	next.primary = cmp.Or(choose(f.allegiance.views(f.sources), old.primary, time.Now()), old.primary)
+	next.primary = f.tracker.Primary()
 	if next.primary == "" {
-		next.why = f.troubles()
+		next.why = f.tracker.Troubles()
 	}
 	if next.primary == old.primary && next.why == old.why {
 		return
@@ -449,13 +424,4 @@ func (f *follower) publish(ctx context.Context) {
 	if next.primary != "" {
 		f.log.Warn().Str("primary", next.primary).Msg("Forwarding to a new primary")
 	}
-}
-
-// troubles says why each sentinel names no primary.
-func (f *follower) troubles() string {
-	var all []string
-	for _, s := range f.sources {
-		all = append(all, "sentinel "+s.String()+": "+cmp.Or(s.view.trouble, "is not known to watch this fleet"))
-	}
-	return strings.Join(all, "; ")
 }

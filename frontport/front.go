@@ -56,8 +56,10 @@ type Options struct {
 type port struct {
 	options Options
 	// id and number, the TCP port for clients or 0, name this process in reports.
-	id       uint64
-	number   uint16
+	id     uint64
+	number uint16
+	// started is the origin of the times that the pure cores get.
+	started  time.Time
 	follower *follower
 	scout    scout
 	relays   []*relay
@@ -76,6 +78,8 @@ type port struct {
 	isFormer atomic.Bool
 }
 
+func (f *port) now() time.Duration { return time.Since(f.started) }
+
 func (f *port) timeouts() *core.Timeouts { return f.follower.timeouts.Load() }
 
 // Serve forwards the clients of the listeners until ctx ends, or until an Order has been carried out. It closes the
@@ -84,7 +88,7 @@ func Serve(ctx context.Context, o Options, listeners ...net.Listener) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	f := &port{options: o, stats: new(stats), refusals: o.Log.Sample(&zerolog.BurstSampler{Burst: 1, Period: logEvery})}
-	f.id = rand.Uint64()
+	f.id, f.started = rand.Uint64(), time.Now()
 	for _, l := range listeners {
 		f.number = max(f.number, addressOf(l.Addr()).Port())
 	}

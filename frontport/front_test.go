@@ -109,8 +109,9 @@ func start(t *testing.T, l net.Listener, primary *net.TCPAddr, change func(*Opti
 	s := &sentinel{}
 	s.name(primary)
 	o := Options{
-		Name: "m", Access: Access{Sentinels: []Address{{"127.0.0.1", serve(t, s.handle).Port}}, Password: "secret"},
-		Wait: patience, MaxClients: 100, Threads: 2, Log: zerolog.Nop(),
+		Name:   "m",
+		Access: Access{Sentinels: []Address{{Host: "127.0.0.1", Port: serve(t, s.handle).Port}}, Password: "secret"},
+		Wait:   patience, MaxClients: 100, Threads: 2, Log: zerolog.Nop(),
 	}
 	if change != nil {
 		change(&o)

@@ -38,7 +38,7 @@ func (f *port) addRoutes(w *web.Server) {
 	})
 	// This is no part of /ready: an outage of the sentinels would take every front port out of service.
 	w.Check("/following", func(web.Request) (v web.Verdict) {
-		if f.follower.contact.Load().reached == 0 {
+		if f.follower.contact.Load().Reached == 0 {
 			v = web.Failed("no sentinel is in reach")
 		}
 		return v
@@ -58,8 +58,8 @@ func (f *port) metrics(web.Request) web.Reply {
 	m.Flag("front_primary_known", "Whether a sentinel has named the primary.", primary != "",
 		"master_name", f.options.Name, "master_address", primary)
 	c := f.follower.contact.Load()
-	m.Gauge("front_sentinels_known", "Sentinels of the fleet.", float64(c.known))
-	m.Gauge("front_sentinels_reached", "Sentinels that name the primary to this front port.", float64(c.reached))
+	m.Gauge("front_sentinels_known", "Sentinels of the fleet.", float64(c.Known))
+	m.Gauge("front_sentinels_reached", "Sentinels that name the primary to this front port.", float64(c.Reached))
 	m.Gauge("front_servers_unreached", "Servers that answer the sentinels, but not this front port.",
 		float64(len(f.scout.lostServers())))
 	m.Gauge("front_clients", "Clients that wait or are forwarded.", value(&s.clients))

@@ -16,8 +16,6 @@ const (
 	// answerMax is how long a sentinel may take to answer before it is disconnected and dialed again. It includes
 	// checkin.HoldMin.
 	answerMax = 2 * time.Second
-	// viewMemory is how long a lost sentinel's last answer still counts while a majority of the sentinels answers.
-	viewMemory = 10 * time.Second
 	// The pause between two lookups of a server's name doubles from learnPauseMin to learnPauseMax.
 	learnPauseMin = time.Second
 	learnPauseMax = 2 * time.Minute
@@ -41,12 +39,6 @@ const (
 
 // Limits of learning the fleet, and of reporting on it.
 const (
-	// startMax is how long a start waits for more answers than those of a minority of the sentinels.
-	startMax = 200 * time.Millisecond
-	// succeedAfter is how long other sentinels must answer, and the group stay silent, before they may replace it.
-	succeedAfter = 3 * time.Second
-	// strandedAfter is how long no sentinel must answer before the servers and the log are told.
-	strandedAfter = 3 * time.Second
 	// rewriteAfter is the pause after a failed write of the learned sentinels.
 	rewriteAfter = 10 * time.Second
 

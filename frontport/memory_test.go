@@ -13,7 +13,8 @@ import (
 )
 
 func TestMemoryPassesOverWhatItCannotUse(t *testing.T) {
-	folder, file := filepath.Join(t.TempDir(), "missing"), fileFor("m", []Address{{"a", 1}, {"b", 1}})
+	a, b := Address{Host: "a", Port: 1}, Address{Host: "b", Port: 1}
+	folder, file := filepath.Join(t.TempDir(), "missing"), fileFor("m", []Address{a, b})
 	m := memory{folders: []string{"/dev/null/unwritable", folder}, log: zerolog.Nop(), unwritten: make(chan memo, 1)}
 	path := filepath.Join(folder, file)
 	for name, spoil := range map[string]func() error{
@@ -25,7 +26,7 @@ func TestMemoryPassesOverWhatItCannotUse(t *testing.T) {
 		m.keep(&checkin.Fleet{Group: "outdated"})
 		m.keep(&checkin.Fleet{Group: "g"})
 		err := m.write(<-m.unwritten)
-		if m.load(fileFor("m", []Address{{"b", 1}, {"a", 1}})).Group != "g" || m.load(fileFor("m", nil)).Group != "" {
+		if m.load(fileFor("m", []Address{b, a})).Group != "g" || m.load(fileFor("m", nil)).Group != "" {
 			t.Errorf("the file does not go with the list: %v", err)
 		}
 		if err := errors.Join(err, spoil()); err != nil || m.load(file).Group != "" {
@@ -42,7 +43,7 @@ func TestMemoryReadsAReleasedFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	m := memory{folders: []string{folder}, log: zerolog.Nop()}
-	got := m.load(fileFor("m", []Address{{"a", 1}, {"b", 1}}))
+	got := m.load(fileFor("m", []Address{{Host: "a", Port: 1}, {Host: "b", Port: 1}}))
 	want := checkin.Fleet{
 		Group: "g", Members: []checkin.Member{{ID: "i", Address: "c:1"}}, Servers: []string{"s:1"}, UsesTLS: true,
 	}

@@ -74,7 +74,7 @@ func (s *scout) look(ctx context.Context, c *contact) {
 		}
 		p := s.paths[address]
 		isDoubted := address == primary && clientsSuffer && p.failures == 0 && time.Since(p.visitedAt) >= visitEvery
-		isDue := !time.Now().Before(p.dueAt) || c.isStranded && !p.wasStranded
+		isDue := !time.Now().Before(p.dueAt) || c.IsStranded && !p.wasStranded
 		// A server may log each failed handshake, so without a certificate it is visited only for a reason.
 		if isDoubted || isDue && (!c.usesTLS || s.hasCertificate() || p.failures > 0) {
 			visits.Go(func() { s.visit(ctx, address, p, c) }) // The goroutine ends within twice visitMax.
@@ -114,12 +114,12 @@ func (s *scout) visit(ctx context.Context, address string, p *path, c *contact) 
 	case err == nil && c.usesTLS:
 		pause = visitWithTLSEvery
 	}
-	if c.isCrowded {
+	if c.IsCrowded {
 		pause *= checkin.CrowdFactor
 	}
 	p.visitedAt = time.Now()
 	p.dueAt = p.visitedAt.Add(pause - rand.N(pause/4+1)) // Front ports that have started together drift apart.
-	p.wasStranded = c.isStranded
+	p.wasStranded = c.IsStranded
 	if err == nil {
 		p.failures = 0
 		return
@@ -145,7 +145,7 @@ func (s *scout) call(ctx context.Context, address string, c *contact) (answer st
 	}
 	defer conn.Close()
 	words := []string{"QUIT"}
-	if c.isStranded {
+	if c.IsStranded {
 		words = append(words, outlook.StrandedWord, strconv.Itoa(int(s.port.number)))
 	}
 	_ = conn.SetDeadline(time.Now().Add(visitMax)) // This fails only if the connection is closed.

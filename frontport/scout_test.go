@@ -28,7 +28,7 @@ func TestScoutFindsLostServersAndSparesTheOthers(t *testing.T) {
 	if lost := s.lostServers(); len(lost) > 0 {
 		t.Errorf("one failure loses %v", lost)
 	}
-	c.isStranded = true
+	c.IsStranded = true
 	s.look(t.Context(), c)
 	s.look(t.Context(), c)
 	if lost := s.lostServers(); !slices.Equal(lost, c.servers[1:]) || !s.reachesAny.Load() {

@@ -1,4 +1,4 @@
-package frontport
+package discovery
 
 import (
 	"testing"
@@ -6,10 +6,10 @@ import (
 )
 
 func TestChoose(t *testing.T) {
-	now := time.Now()
+	const now = 2 * time.Hour
 	says := func(primary string, epoch uint64) view { return view{primary: primary, epoch: epoch, heardAt: now} }
 	said := func(primary string, epoch uint64, ago time.Duration) view {
-		return view{primary: primary, epoch: epoch, heardAt: now.Add(-ago), trouble: "lost"}
+		return view{primary: primary, epoch: epoch, heardAt: now - ago, trouble: "lost"}
 	}
 	never := view{trouble: unasked}
 	for name, c := range map[string]struct {

@@ -1,59 +1,57 @@
-package frontport
+package discovery
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"valkey/protocol/checkin"
-	"valkey/sentinel/link"
 )
 
-// world plays sentinels to an allegiance. A digit stands for the address 10.0.0.<digit>:1.
+// world plays sentinels to a Tracker. A digit stands for the address 10.0.0.<digit>:1.
 type world struct {
-	follower
+	Tracker
 	t       *testing.T
-	now     time.Time
-	running map[Address]source
-	primary string
+	now     time.Duration
+	seeds   []Address
+	running map[Address]Answer
+	learned checkin.Fleet
 }
 
 func place(digit rune) Address { return Address{"10.0.0." + string(digit), 1} }
 
 func newWorld(t *testing.T, seeds string) *world {
 	t.Helper()
-	w := &world{t: t, now: time.Now(), running: map[Address]source{}}
-	w.links = link.New(link.Dialer{})
-	t.Cleanup(w.links.Close)
+	w := &world{t: t, now: 1, running: map[Address]Answer{}}
 	for _, digit := range seeds {
-		w.allegiance.seeds = append(w.allegiance.seeds, place(digit))
+		w.seeds = append(w.seeds, place(digit))
 	}
 	w.restart()
 	return w
 }
 
 func (w *world) restart() {
-	next := allegiance{seeds: w.allegiance.seeds, beganAt: w.now}
-	if w.allegiance.exceedsSeeds(w.sources) {
-		next.fleet = w.allegiance.fleet
+	if fleet, isKnown := w.Memory(); fleet != nil {
+		w.learned = *fleet
+	} else if isKnown {
+		w.learned = checkin.Fleet{}
 	}
-	w.allegiance = next
-	w.sources, w.primary = nil, ""
+	w.Tracker = Tracker{}
+	w.Start(w.seeds, w.learned, w.now)
 }
 
-// group runs sentinels at the places. Without an id they are stock. Their own ids derive from the id's first letter.
-func (w *world) group(id, places, primary string, epoch uint64) {
+// run starts sentinels at the places. Without an id they are stock. Their own ids derive from the id's first letter.
+func (w *world) run(id, places, primary string, epoch uint64) {
 	fleet := checkin.Fleet{Group: id, Servers: []string{primary}}
 	for _, digit := range places {
 		self := id[:min(len(id), 1)] + string(digit)
 		fleet.Members = append(fleet.Members, checkin.Member{ID: self, Address: place(digit).String()})
 	}
 	for i, digit := range places {
-		s := source{view: view{primary: primary, epoch: epoch}}
+		s := Answer{Primary: primary, Epoch: epoch}
 		if id != "" {
-			s.roster = checkin.Roster{Fleet: fleet, Self: fleet.Members[i].ID, IsCurrent: true}
+			s.Roster = checkin.Roster{Fleet: fleet, Self: fleet.Members[i].ID, IsCurrent: true}
 		}
 		w.running[place(digit)] = s
 	}
@@ -68,44 +66,35 @@ func (w *world) stop(places string) {
 // follows lets a minute pass, in which the front port must go to want, and nowhere else on the way.
 func (w *world) follows(want string) {
 	w.t.Helper()
-	a, before := &w.allegiance, w.primary
+	before := w.Primary()
 	for range 60 {
-		w.setSources(a.addresses(w.sources))
-		for _, s := range w.sources {
-			w.hear(s)
-			a.review(w.sources, w.now)
-			w.primary = cmp.Or(choose(a.views(w.sources), w.primary, w.now), w.primary)
-			if w.primary != before && w.primary != want {
-				w.t.Fatalf("the front port goes from %q to %q, want %q", before, w.primary, want)
+		w.Tick(w.now)
+		for _, at := range w.Addresses() {
+			w.ask(at)
+			if got := w.Primary(); got != before && got != want {
+				w.t.Fatalf("the front port goes from %q to %q, want %q", before, got, want)
 			}
 		}
-		w.now = w.now.Add(time.Second)
+		w.now += time.Second
 	}
-	if w.primary != want {
-		w.t.Fatalf("the front port stays with %q, want %q", w.primary, want)
+	if w.Primary() != want {
+		w.t.Fatalf("the front port stays with %q, want %q", w.Primary(), want)
 	}
 }
 
-func (w *world) hear(s *source) {
-	there, runs := w.running[s.Address]
-	if !runs || w.allegiance.shuns(s, w.sources) {
-		s.view.trouble = "silent"
-		return
+func (w *world) ask(at Address) {
+	if answer, runs := w.running[at]; runs {
+		w.Hear(at, answer, w.now)
+	} else {
+		w.Lose(at, "silent", w.now)
 	}
-	if !s.answers() {
-		s.answersSince = w.now
-	}
-	s.view, s.roster = there.view, there.roster
-	s.view.heardAt, s.toldAt = w.now, w.now
 }
 
 func (w *world) dials(want string) {
 	w.t.Helper()
 	var places []string
-	for _, s := range w.sources {
-		if !w.allegiance.shuns(s, w.sources) {
-			places = append(places, strings.TrimPrefix(s.Host, "10.0.0."))
-		}
+	for _, at := range w.Addresses() {
+		places = append(places, strings.TrimPrefix(at.Host, "10.0.0."))
 	}
 	slices.Sort(places)
 	if strings.Join(places, "") != want {
@@ -119,7 +108,7 @@ func replaced(t *testing.T) *world {
 	w := newWorld(t, "123")
 	for _, places := range []string{"123", "234", "345", "456", "567"} {
 		w.stop("1234")
-		w.group("g", places, "a", 1)
+		w.run("g", places, "a", 1)
 		w.follows("a")
 		w.dials(places)
 	}
@@ -129,10 +118,10 @@ func replaced(t *testing.T) *world {
 func TestStrangersAtFormerAddressesAreNotFollowed(t *testing.T) {
 	for _, stranger := range []string{"other", ""} {
 		w := replaced(t)
-		w.group(stranger, "123", "x", 99)
+		w.run(stranger, "123", "x", 99)
 		w.stop("567")
 		w.follows("a")
-		w.group("g", "567", "b", 2)
+		w.run("g", "567", "b", 2)
 		w.restart()
 		w.follows("b")
 	}
@@ -141,8 +130,8 @@ func TestStrangersAtFormerAddressesAreNotFollowed(t *testing.T) {
 func TestStrangerAtAMembersAddressIsNotFollowed(t *testing.T) {
 	for _, stranger := range []string{"other", ""} {
 		w := newWorld(t, "123")
-		w.group("g", "123", "a", 1)
-		w.group(stranger, "1", "x", 99) // It answers first.
+		w.run("g", "123", "a", 1)
+		w.run(stranger, "1", "x", 99) // It answers first.
 		w.follows("a")
 		w.stop("23")
 		w.follows("a")
@@ -152,11 +141,11 @@ func TestStrangerAtAMembersAddressIsNotFollowed(t *testing.T) {
 func TestStartGoesByTheSeedsOnlyIfTheLearnedFleetIsGone(t *testing.T) {
 	w := replaced(t)
 	w.stop("567")
-	w.group("other", "123", "x", 0)
+	w.run("other", "123", "x", 0)
 	w.restart()
-	w.allegiance.reachesServer = true
+	w.ReachesServer = true
 	w.follows("")
-	w.allegiance.reachesServer = false
+	w.ReachesServer = false
 	w.follows("x")
 }
 
@@ -164,7 +153,7 @@ func TestFleetThatIsRebuiltInPlaceIsFollowed(t *testing.T) {
 	for _, seeds := range []string{"1", "123"} {
 		w := newWorld(t, seeds)
 		for i, id := range []string{"g", "h", "", "i"} {
-			w.group(id, "123", "of "+id, uint64(9-i))
+			w.run(id, "123", "of "+id, uint64(9-i))
 			w.follows("of " + id)
 			w.stop("123")
 			w.follows("of " + id)
@@ -174,12 +163,12 @@ func TestFleetThatIsRebuiltInPlaceIsFollowed(t *testing.T) {
 
 func TestForcedGroupIsFollowedAndTheFormerMayPrevail(t *testing.T) {
 	w := newWorld(t, "123")
-	w.group("g", "123", "a", 1)
+	w.run("g", "123", "a", 1)
 	w.follows("a")
 	w.stop("12")
-	w.group("g2", "3", "b", 2)
+	w.run("g2", "3", "b", 2)
 	w.follows("b")
-	w.group("g", "123", "c", 3)
+	w.run("g", "123", "c", 3)
 	w.stop("3")
 	w.follows("c")
 }
@@ -187,14 +176,14 @@ func TestForcedGroupIsFollowedAndTheFormerMayPrevail(t *testing.T) {
 func TestSeedsServeWhereAnnouncedAddressesDoNot(t *testing.T) {
 	w := newWorld(t, "123")
 	for _, id := range []string{"g", "h"} {
-		w.group(id, "567", id, 0)
+		w.run(id, "567", id, 0)
 		for _, digit := range "123" {
 			w.running[place(digit)] = w.running[place(digit+4)]
 		}
 		w.stop("567")
 		w.follows(id)
 		w.dials("123")
-		if w.allegiance.exceedsSeeds(w.sources) {
+		if fleet, _ := w.Memory(); fleet != nil {
 			t.Error("a file would outlast a change of where the seeds lead")
 		}
 	}
@@ -202,9 +191,9 @@ func TestSeedsServeWhereAnnouncedAddressesDoNot(t *testing.T) {
 
 func TestLearnedSentinelsOutlastADowngrade(t *testing.T) {
 	w := replaced(t)
-	w.group("", "567", "a", 1)
+	w.run("", "567", "a", 1)
 	w.follows("a")
 	w.restart()
-	w.group("", "567", "b", 2)
+	w.run("", "567", "b", 2)
 	w.follows("b")
 }

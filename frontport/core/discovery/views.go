@@ -1,4 +1,4 @@
-package frontport
+package discovery
 
 import (
 	"cmp"
@@ -11,7 +11,7 @@ type view struct {
 	primary string
 	// epoch is the config epoch that the sentinel reported with primary.
 	epoch   uint64
-	heardAt time.Time
+	heardAt time.Duration
 	// trouble is why the last poll of the sentinel failed, or "" if it succeeded.
 	trouble string
 }
@@ -23,7 +23,7 @@ type view struct {
 // The last answer of a lost sentinel still counts, or the front port would fall back to a deposed primary whenever it
 // reached only sentinels that lag. That answer is dropped after viewMemory if a majority is answering, because epochs
 // start over in a fleet that was rebuilt.
-func choose(views []view, current string, now time.Time) string {
+func choose(views []view, current string, now time.Duration) string {
 	answering := 0
 	for _, v := range views {
 		if v.primary != "" && v.trouble == "" {
@@ -36,7 +36,7 @@ func choose(views []view, current string, now time.Time) string {
 	}
 	best, votes := candidate{}, map[candidate]int{}
 	for _, v := range views {
-		forgotten := v.trouble != "" && 2*answering > len(views) && now.Sub(v.heardAt) > viewMemory
+		forgotten := v.trouble != "" && 2*answering > len(views) && now-v.heardAt > viewMemory
 		if v.primary == "" || forgotten {
 			continue
 		}

@@ -1,0 +1,48 @@
+package discovery
+
+import (
+	"time"
+
+	"valkey/protocol/checkin"
+)
+
+// source is an address at which a sentinel is asked.
+type source struct {
+	Address
+	view view
+	// roster came with view, at toldAt. It is empty for a stock or older sentinel.
+	roster checkin.Roster
+	toldAt time.Duration
+	// answersSince is when the current row of answers began.
+	answersSince time.Duration
+	// hasLeft is set once the fleet has given this address up.
+	hasLeft bool
+	// hadMember is set once a member has answered here.
+	hadMember bool
+	// isShunned is set while the address is not asked; see group.shuns.
+	isShunned bool
+}
+
+// unasked is the trouble of a source until its first answer or failure.
+const unasked = "has not answered yet"
+
+func (s *source) answers() bool   { return s.view.trouble == "" }
+func (s *source) wasHeard() bool  { return s.view.primary != "" }
+func (s *source) isUnasked() bool { return s.view.trouble == unasked }
+
+func (s *source) agreesWith(other *source) bool {
+	return s.answers() && other.answers() && s.view.primary == other.view.primary
+}
+
+func (s *source) leadsTo(m checkin.Member) bool {
+	return s.roster.Self == m.ID || s.roster.Self == "" && s.String() == m.Address
+}
+
+func count(sources []*source, matches func(*source) bool) (n int) {
+	for _, s := range sources {
+		if matches(s) {
+			n++
+		}
+	}
+	return n
+}

@@ -1,0 +1,174 @@
+package discovery
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"valkey/protocol/checkin"
+)
+
+// Tracker follows one fleet. Its shell asks the sentinels at Addresses, reports each outcome with Hear, Confirm or
+// Lose, calls Tick a few times a second, and forwards clients to Primary.
+type Tracker struct {
+	// ReachesServer is set by the shell while one of the fleet's servers takes connections.
+	ReachesServer bool
+
+	group   group
+	sources []*source
+	primary string
+	// reachedAt is when a sentinel was last in reach, or the start.
+	reachedAt time.Duration
+}
+
+// Answer is what a sentinel says about the primary.
+type Answer struct {
+	// Primary is a host:port, and Epoch its config epoch.
+	Primary string
+	Epoch   uint64
+	// Roster is empty for a stock or older sentinel.
+	Roster checkin.Roster
+}
+
+// Start begins with a list of seeds, and with what Memory has returned for that list in an earlier process, if
+// anything. A later call keeps the answers of the sentinels that are still asked, and the primary until they name another.
+func (t *Tracker) Start(seeds []Address, learned checkin.Fleet, now time.Duration) {
+	t.group = group{seeds: seeds, fleet: learned, beganAt: now}
+	t.reachedAt = cmp.Or(t.reachedAt, now)
+	for _, s := range t.sources {
+		s.hasLeft = false
+	}
+	t.updateSources()
+}
+
+// Addresses returns where to ask now. It changes only with Start and Tick.
+func (t *Tracker) Addresses() (all []Address) {
+	for _, s := range t.sources {
+		if !s.isShunned {
+			all = append(all, s.Address)
+		}
+	}
+	return all
+}
+
+// Hear takes an answer from one of Addresses, and reports whether the last outcome there was none.
+func (t *Tracker) Hear(at Address, a Answer, now time.Duration) (isNews bool) {
+	s := t.source(at)
+	if isNews = !s.answers(); isNews {
+		s.answersSince = now
+	}
+	s.view = view{primary: a.Primary, epoch: a.Epoch, heardAt: now}
+	s.roster, s.toldAt = a.Roster, now
+	t.review(now)
+	return isNews
+}
+
+// Confirm records that a sentinel stands by its last answer.
+func (t *Tracker) Confirm(at Address, now time.Duration) { t.source(at).view.heardAt = now }
+
+// Lose records why one of Addresses gives no answer, and reports whether the last outcome there was no failure.
+func (t *Tracker) Lose(at Address, why string, now time.Duration) (isNews bool) {
+	s := t.source(at)
+	isNews = s.answers() || s.isUnasked()
+	s.view.trouble = why
+	t.review(now)
+	return isNews
+}
+
+// Tick lets time pass.
+func (t *Tracker) Tick(now time.Duration) {
+	t.review(now)
+	t.updateSources()
+}
+
+// Primary returns the host:port to forward to, or "" until a sentinel that is believed has named one.
+func (t *Tracker) Primary() string { return t.primary }
+
+// Troubles says why each sentinel names no primary.
+func (t *Tracker) Troubles() string {
+	var all []string
+	for _, s := range t.sources {
+		all = append(all, "sentinel "+s.String()+": "+cmp.Or(s.view.trouble, "is not known to watch this fleet"))
+	}
+	return strings.Join(all, "; ")
+}
+
+// Fleet returns the last current roster of the group that is followed. Its Group is "" if there is none.
+func (t *Tracker) Fleet() checkin.Fleet { return t.group.fleet }
+
+// Memory returns what to keep for the next start: the fleet, or nil if the seeds say the same. While isKnown is false,
+// what was kept earlier should stay.
+func (t *Tracker) Memory() (fleet *checkin.Fleet, isKnown bool) {
+	switch g := &t.group; {
+	case !g.isPastStart:
+		return nil, false
+	case g.exceedsSeeds(t.sources):
+		return new(g.fleet), true
+	}
+	return nil, count(t.sources, (*source).answers) == len(t.sources)
+}
+
+// LostFrom returns the members in the roster of a sentinel that do not answer. A sentinel that is not believed gets no
+// such report.
+func (t *Tracker) LostFrom(at Address) (addresses []string, isBelieved bool) {
+	s := t.source(at)
+	return t.group.lost(&s.roster.Fleet, t.sources), t.group.believes(s)
+}
+
+// Contact is how a front port stands with its sentinels.
+type Contact struct {
+	Known, Reached int
+	// IsStranded is set once none has been reached for strandedAfter.
+	IsStranded bool
+	// IsCrowded is checkin.Roster.IsCrowded of any of them.
+	IsCrowded bool
+}
+
+// Contact sums up the last outcomes.
+func (t *Tracker) Contact(now time.Duration) Contact {
+	g := &t.group
+	c := Contact{
+		Known: count(t.sources, func(s *source) bool { return !s.hasLeft }), Reached: t.reached(),
+		IsCrowded: slices.ContainsFunc(t.sources, func(s *source) bool { return s.roster.IsCrowded }),
+	}
+	if g.fleet.Group != "" {
+		c.Known = len(g.fleet.Members)
+		c.Reached = max(c.Known-len(g.lost(&g.fleet, t.sources)), min(c.Reached, 1))
+	}
+	c.IsStranded = now-t.reachedAt >= strandedAfter
+	return c
+}
+
+func (t *Tracker) reached() int {
+	return count(t.sources, func(s *source) bool { return s.answers() && t.group.believes(s) })
+}
+
+func (t *Tracker) source(at Address) *source {
+	return t.sources[slices.IndexFunc(t.sources, func(s *source) bool { return s.Address == at })]
+}
+
+func (t *Tracker) review(now time.Duration) {
+	t.group.reachesServer = t.ReachesServer
+	t.group.review(t.sources, now)
+	t.primary = cmp.Or(choose(t.group.views(t.sources), t.primary, now), t.primary)
+	if t.reached() > 0 {
+		t.reachedAt = now
+	}
+}
+
+// updateSources adds and drops sources, so that there is one for each address of the group.
+func (t *Tracker) updateSources() {
+	addresses := t.group.addresses(t.sources)
+	t.sources = slices.DeleteFunc(t.sources, func(s *source) bool { return !slices.Contains(addresses, s.Address) })
+	for _, a := range addresses {
+		if !slices.ContainsFunc(t.sources, func(s *source) bool { return s.Address == a }) {
+			t.sources = append(t.sources, &source{Address: a, view: view{trouble: unasked}})
+		}
+	}
+	for _, s := range t.sources {
+		if s.isShunned = t.group.shuns(s, t.sources); s.isShunned {
+			s.view.trouble = "has left the group"
+		}
+	}
+}
