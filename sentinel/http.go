@@ -39,7 +39,7 @@ func (v views) Sentence(d *ledger.Decision) string              { return v.s.sen
 func (v views) FrontPorts(name string) ([]frontports.Port, bool) { return v.s.desks.ports(name) }
 
 func (v views) Info() []byte {
-	return report.Write(v.s.sections(report.Glance(&v.s.front), true), nil)
+	return report.Write(v.s.sections(report.Summary(&v.s.front), true), nil)
 }
 
 func (v views) Group() page.Group {

@@ -104,7 +104,7 @@ type Primary struct {
 	Paused *Paused
 	// Automatic has the Promoted entries of recent automatic failovers, the latest last. They may count against a failover
 	// budget.
-	Automatic []Stamp
+	Automatic []EntryRef
 
 	// Shard is what the last [Members] record has said.
 	Shard shardlist.Shard

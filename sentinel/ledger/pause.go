@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// Stamp identifies a log entry by its index, and has the time at which it was proposed.
-type Stamp struct {
+// EntryRef identifies a log entry by its index, and has the time at which it was proposed.
+type EntryRef struct {
 	Index uint64
 	// At is on the proposer's wall clock.
 	At time.Time
@@ -27,7 +27,7 @@ type Terms struct {
 // Paused is a pause that is in force. The ledger has no clock, so it stays in force until a Resume, even if its time is
 // over.
 type Paused struct {
-	Stamp
+	EntryRef
 	Terms
 }
 
@@ -64,13 +64,13 @@ func (r *Pause) apply(l *Ledger, e *entry) error {
 		return refuse("a pause of %v with a reason of %d bytes", r.For, len(r.Reason))
 	case r.Budget != 0 && p.Paused != nil:
 		return refuse("%q is paused already", r.Name)
-	case r.Budget != 0 && !slices.ContainsFunc(p.Automatic, func(s Stamp) bool { return s.Index == r.Budget }):
+	case r.Budget != 0 && !slices.ContainsFunc(p.Automatic, func(s EntryRef) bool { return s.Index == r.Budget }):
 		return refuse("the promotion at %d does not count against the budget of %q", r.Budget, r.Name)
 	}
 	next := p.clone()
 	what := "pause"
 	detail := "until it is resumed"
-	next.Paused = &Paused{Stamp{e.index, e.at}, r.Terms}
+	next.Paused = &Paused{EntryRef{e.index, e.at}, r.Terms}
 	if r.For != 0 {
 		detail = "for " + strconv.FormatInt(int64(r.For.Round(time.Second)/time.Second), 10) + " s"
 	}
@@ -99,7 +99,7 @@ func (r *Resume) apply(l *Ledger, e *entry) error {
 	if r.Expired != 0 {
 		// Forget the failover whose expiry from the budget's window ends the pause. Otherwise a sentinel whose clock is a
 		// little behind would still count it, and find the failover budget spent again.
-		outlived := func(s Stamp) bool { return s.Index <= p.Paused.Budget }
+		outlived := func(s EntryRef) bool { return s.Index <= p.Paused.Budget }
 		next.Automatic, detail = slices.DeleteFunc(slices.Clone(p.Automatic), outlived), "the time of the pause is over"
 	}
 	l.note(e, r, p.Addr, next, "resume", detail)
@@ -108,7 +108,7 @@ func (r *Resume) apply(l *Ledger, e *entry) error {
 
 // count records the promotion in the log entry e as an automatic failover, which counts against the failover budget.
 func (p *Primary) count(e *entry) {
-	p.Automatic = append(slices.Clone(p.Automatic[max(0, len(p.Automatic)+1-BudgetMax):]), Stamp{e.index, e.at})
+	p.Automatic = append(slices.Clone(p.Automatic[max(0, len(p.Automatic)+1-BudgetMax):]), EntryRef{e.index, e.at})
 }
 
 func (r *Pause) code(c *codec) {
@@ -127,7 +127,7 @@ func (c *codec) terms(t *Terms) {
 	c.uint(&t.Budget)
 }
 
-func (c *codec) stamp(s *Stamp) {
+func (c *codec) entryRef(s *EntryRef) {
 	c.uint(&s.Index)
 	c.time(&s.At)
 }
@@ -136,10 +136,10 @@ func (c *codec) stamp(s *Stamp) {
 // automatic failovers and its failover target.
 func (c *codec) control(p *Primary) {
 	optional(c, &p.Paused, func(v *Paused) {
-		c.stamp(&v.Stamp)
+		c.entryRef(&v.EntryRef)
 		c.terms(&v.Terms)
 	})
-	each(c, &p.Automatic, c.stamp)
+	each(c, &p.Automatic, c.entryRef)
 	if p.Failover != nil {
 		c.addr(&p.Failover.Target)
 	}

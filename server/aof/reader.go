@@ -25,13 +25,13 @@ type Command struct {
 type Batch struct {
 	Commands []Command
 	Notes    []Note
-	Stamps   []Stamp
+	Stamps   []Timestamp
 	buf      []byte
 	args     [][]byte
 }
 
-// Stamp is an annotation with the time of the commands that follow it.
-type Stamp struct {
+// Timestamp is an annotation with the time of the commands that follow it.
+type Timestamp struct {
 	Unix int64
 	// Before is how many commands of the batch precede the stamp.
 	Before int
@@ -188,7 +188,7 @@ func (r *Reader) parse(b *Batch) error {
 				r.noteEnd = r.offset + int64(at)
 				b.Notes = append(b.Notes, Note{pos, len(b.Commands), r.noteEnd})
 			} else if unix, ok := parseNumber(line, stampPrefix); ok {
-				b.Stamps = append(b.Stamps, Stamp{unix, len(b.Commands), len(b.Notes)})
+				b.Stamps = append(b.Stamps, Timestamp{unix, len(b.Commands), len(b.Notes)})
 			} else if size, ok := parseNumber(line, basePrefix); ok {
 				r.baseBytes = cmp.Or(r.baseBytes, size)
 			}

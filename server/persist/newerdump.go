@@ -70,12 +70,12 @@ func examine(fsys vfs.FS, name string) (found snapshotFile) {
 	return found
 }
 
-func (f snapshotFile) stamp() core.Stamp {
+func (f snapshotFile) stamp() core.FileAge {
 	made := f.modified.Truncate(time.Second)
 	if unix, err := strconv.ParseInt(f.aux["ctime"], 10, 64); err == nil {
 		made = time.Unix(unix, 0)
 	}
-	return core.Stamp{Made: made, Modified: f.modified, Bytes: f.bytes}
+	return core.FileAge{Made: made, Modified: f.modified, Bytes: f.bytes}
 }
 
 // logged compares the field auxLogged with an AOF of the given base and size.

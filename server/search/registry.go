@@ -43,7 +43,7 @@ type Registry struct {
 	lists map[int]map[Subject][]string
 	// stamps holds the time of the last change of each definition, by database, including dropped definitions
 	// (tombstones). It is empty outside a cluster.
-	stamps map[int]map[Subject]stamp
+	stamps map[int]map[Subject]storedVersion
 	// digests caches the result of Digest for each database. It is cleared when the version of any definition changes.
 	digests map[int]string
 
@@ -89,7 +89,7 @@ type Counts struct {
 func Attach(e *engine.Engine) *Registry {
 	r := &Registry{
 		server: &e.Parts, indexed: e.States.New(), stamped: e.States.New(), lagging: e.States.New(), dbs: map[int]*catalog{},
-		stamps: map[int]map[Subject]stamp{}, digests: map[int]string{}, seed: maphash.MakeSeed(),
+		stamps: map[int]map[Subject]storedVersion{}, digests: map[int]string{}, seed: maphash.MakeSeed(),
 		lists: map[int]map[Subject][]string{}, procs: runtime.GOMAXPROCS(0),
 	}
 	e.AddCheck(engine.Check{Name: "index backlog", Stage: engine.StageDelay, When: r.lagging, Client: r.awaitIndex})

@@ -124,8 +124,8 @@ func parseHead(name, scope, ms string) (Version, error) {
 	return Version{Subject: Subject{name, scope}, Ms: int64(n)}, nil
 }
 
-// stamp is the part of a Version that the registry stores in addition to the definition itself.
-type stamp struct {
+// storedVersion is the part of a Version that the registry stores in addition to the definition itself.
+type storedVersion struct {
 	ms        int64
 	tombstone bool
 }
@@ -149,17 +149,17 @@ func (r *Registry) Version(db int, s Subject) (v Version, known bool) {
 
 // Versions returns the versions of all indexes, aliases and word lists in db, oldest first.
 func (r *Registry) Versions(db int) (versions []Version) {
-	subjects := map[Subject]stamp{}
+	subjects := map[Subject]storedVersion{}
 	maps.Copy(subjects, r.stamps[db])
 	for s := range r.lists[db] {
-		subjects[s] = stamp{}
+		subjects[s] = storedVersion{}
 	}
 	if c := r.dbs[db]; c != nil {
 		for _, ix := range c.byName {
-			subjects[ix.subject] = stamp{}
+			subjects[ix.subject] = storedVersion{}
 		}
 		for alias := range c.aliases {
-			subjects[AliasSubject(alias)] = stamp{}
+			subjects[AliasSubject(alias)] = storedVersion{}
 		}
 	}
 	for s := range subjects {
@@ -188,9 +188,11 @@ func (r *Registry) Databases() []int {
 }
 
 // Stamp records the time of v, after the caller has created or removed its definition.
-func (r *Registry) Stamp(db int, v Version) { r.setStamp(db, v.Subject, stamp{v.Ms, v.IsTombstone()}) }
+func (r *Registry) Stamp(db int, v Version) {
+	r.setStamp(db, v.Subject, storedVersion{v.Ms, v.IsTombstone()})
+}
 
-func (r *Registry) setStamp(db int, s Subject, st stamp) {
+func (r *Registry) setStamp(db int, s Subject, st storedVersion) {
 	if recovery := routing.RecoveryOf(r.server); recovery != nil {
 		recovery.Stamped = true
 	}
@@ -198,7 +200,7 @@ func (r *Registry) setStamp(db int, s Subject, st stamp) {
 		return
 	}
 	if r.stamps[db] == nil {
-		r.stamps[db] = map[Subject]stamp{}
+		r.stamps[db] = map[Subject]storedVersion{}
 	}
 	r.stamps[db][s] = st
 	r.server.States.Set(r.stamped, true)
@@ -247,7 +249,7 @@ func (r *Registry) ReplayStamp(db int, argument string) bool {
 	}
 	v, err := parseHead(words[3], words[2], words[0])
 	if err == nil {
-		r.setStamp(db, v.Subject, stamp{v.Ms, words[1] == "true"})
+		r.setStamp(db, v.Subject, storedVersion{v.Ms, words[1] == "true"})
 	}
 	return err == nil
 }

@@ -191,7 +191,7 @@ func (v *protection) drop() {
 	kept.Exposed = false
 	kept.SubscriptionLog.Stop()
 	if kept.Sources != 0 && !v.isReleased {
-		c.audience.noteAbsence(v.key)
+		c.subscribers.noteAbsence(v.key)
 	}
 	kept.Sources = 0
 	delete(c.protections, v.key)

@@ -27,10 +27,10 @@ type Protector struct {
 	// backlog has the Pub/Sub messages that were published while c.table was active, for sessions that are recovered after
 	// a crash.
 	backlog backlog
-	// local has the messages that the stream does not carry. On a primary, relay and audience fill it.
-	local    localLog
-	relay    relay
-	audience audience
+	// local has the messages that the stream does not carry. On a primary, relay and subscribers fill it.
+	local       localLog
+	relay       relay
+	subscribers subscribers
 	// isRelayed is true if this replica's link has said what local covers.
 	isRelayed bool
 
@@ -91,7 +91,7 @@ const (
 
 func (c *Protector) open(o Options) {
 	*c = Protector{Options: o, leading: o.Engine.States.New(), protections: map[receipts.Key]*protection{}}
-	c.relay.all, c.audience.all = c, c
+	c.relay.all, c.subscribers.all = c, c
 	c.slowRequest.refusing = o.Engine.States.New()
 	c.slowCalls.refusing = o.Engine.States.New()
 	o.Engine.Observers.Add(observe.Observer{When: c.leading | state.Replica, Disconnected: c.disconnected})
@@ -158,7 +158,7 @@ func (c *Protector) step(nowMs clock.Instant) (nextMs clock.Instant) {
 	if c.unprotected && c.isCurrent && c.barrier().Serves() {
 		c.protectAll()
 	}
-	c.audience.step(nowMs)
+	c.subscribers.step(nowMs)
 	if nowMs >= c.expiryMs {
 		c.expiryMs = nowMs + expiryEveryMs
 		c.table.Expire(&c.message, int64(nowMs), func(key receipts.Key) bool { return c.protections[key] != nil })
@@ -196,7 +196,7 @@ func (c *Protector) reset() {
 // primary. It then sends the table to the replicas.
 func (c *Protector) lead() {
 	e := c.Engine
-	c.audience.inherit()
+	c.subscribers.inherit()
 	c.beginPrimaryTerm()
 	c.followTable()
 	c.isCurrent, c.leftAt = false, 0
@@ -309,7 +309,7 @@ func (c *Protector) prefersHandOver(cl *session.Client) bool {
 // of which of its requests have run can be dropped.
 func (c *Protector) Release(token keep.RecoveryToken) {
 	key := keyOf(token)
-	c.audience.release(key)
+	c.subscribers.release(key)
 	switch {
 	case c.protections[key] != nil:
 		c.protections[key].isReleased = true

@@ -126,7 +126,7 @@ func (v *protection) addBoundary(taken uint64) obstacle {
 		v.owesBoundary = true
 		v.await(e.History.Offset() + 1)
 		return noObstacle
-	case listens && !v.all.audience.prepareBoundary(cl):
+	case listens && !v.all.subscribers.prepareBoundary(cl):
 		return obstacleMessages
 	case listens || cl.Kept.Exposed || cl.Subs.Changes() != v.awaitedChanges:
 		cl.Kept.Exposed = false

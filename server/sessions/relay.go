@@ -42,7 +42,7 @@ func (r *relay) Record(kind session.Kind, channel, payload []byte) {
 // RecordLocal implements session.Recorder.
 func (r *relay) RecordLocal(from session.Sources, kind session.Kind, channel, payload []byte, isHeard bool) {
 	c, u := r.all, &r.open
-	if from&c.local.coverage.sources == 0 || !c.isLeading() || !isHeard && !c.audience.awaitsReturn() {
+	if from&c.local.coverage.sources == 0 || !c.isLeading() || !isHeard && !c.subscribers.awaitsReturn() {
 		return
 	}
 	if u.isEmpty() {
@@ -93,7 +93,7 @@ func (r *relay) place(offset int64) {
 			}
 		}
 	}
-	c.audience.noteMessages(offset, u.bytes())
+	c.subscribers.noteMessages(offset, u.bytes())
 	if u.bytes() > relayedBytes {
 		u.generation = generation{}
 	}

@@ -37,7 +37,7 @@ const (
 // the session could not continue on another server.
 func (v *protection) describe(taken uint64) (*receipts.State, obstacle) {
 	cl := v.client
-	v.all.audience.enroll(cl)
+	v.all.subscribers.enroll(cl)
 	if why := lastingObstacle(cl); why != noObstacle {
 		return nil, why
 	}

@@ -5,7 +5,7 @@ import "valkey/protocol/outlook"
 // Clients is the section about connections.
 func (r *Reading) Clients() Section {
 	return Section{Name: "clients", Title: "Clients", Rows: func(b []byte) []byte {
-		if !r.glance {
+		if !r.isSummary {
 			r.clients = takeCensus(r.Front)
 		}
 		return Rows(b, clientFields, r)
@@ -37,7 +37,7 @@ var clientFields = []Field[*Reading]{
 }
 
 // counted returns the Value function for an INFO field that requires a pass over all clients. The constant-time report,
-// [Glance], omits such fields.
+// [Summary], omits such fields.
 func counted(value func(*census) int) func(*Reading) any {
-	return func(r *Reading) any { return Unless(r.glance, value(&r.clients)) }
+	return func(r *Reading) any { return Unless(r.isSummary, value(&r.clients)) }
 }

@@ -16,8 +16,8 @@ type Reading struct {
 	usage   session.Usage
 	traffic session.Traffic
 	clients census
-	// glance says that the figures that require visiting every client are omitted; see Glance.
-	glance bool
+	// isSummary says that the figures that require visiting every client are omitted; see Summary.
+	isSummary bool
 }
 
 // Extra holds the figures in the common sections that only a data server has. They are zero in a sentinel.
@@ -50,11 +50,11 @@ func Read(f *session.Front) Reading {
 	return Reading{Front: f, Extra: Extra{PausedReason: none, PausedActions: none}}
 }
 
-// Glance is like Read, but its report takes constant time however many clients there are. It omits the fields that need
-// a census of all clients.
-func Glance(f *session.Front) Reading {
+// Summary is like Read, but its report takes constant time however many clients there are. It omits the fields that
+// need a census of all clients.
+func Summary(f *session.Front) Reading {
 	r := Read(f)
-	r.glance = true
+	r.isSummary = true
 	return r
 }
 

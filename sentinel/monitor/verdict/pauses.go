@@ -32,10 +32,10 @@ type Pauses struct {
 func (p *Pauses) Applied(ch ledger.Change) {
 	stamps := slices.Clip(ch.Primary.Automatic)
 	if paused := ch.Primary.Paused; paused != nil {
-		stamps = append(stamps, paused.Stamp)
+		stamps = append(stamps, paused.EntryRef)
 	}
 	stands := func(index uint64) bool {
-		return slices.ContainsFunc(stamps, func(s ledger.Stamp) bool { return s.Index == index })
+		return slices.ContainsFunc(stamps, func(s ledger.EntryRef) bool { return s.Index == index })
 	}
 	maps.DeleteFunc(p.began, func(index uint64, _ time.Duration) bool { return !stands(index) })
 	if stands(ch.Index) {
@@ -56,7 +56,7 @@ func (p *Pauses) note(index uint64, at time.Duration) {
 
 // when returns the time of the entry s on this sentinel's monotonic clock. For an entry that it did not see applied,
 // the time is estimated from the proposer's wall clock.
-func (p *Pauses) when(s ledger.Stamp) time.Duration {
+func (p *Pauses) when(s ledger.EntryRef) time.Duration {
 	if _, known := p.began[s.Index]; !known {
 		p.note(s.Index, p.Fleet.Now-p.Fleet.Age(s.At))
 	}
@@ -74,13 +74,13 @@ func (p *Pauses) Standing() *ledger.Paused {
 // Left is how long the agreed pause still lasts; 0 if it has no limit.
 func (p *Pauses) Left() time.Duration {
 	if paused := p.Standing(); paused != nil && paused.For != 0 {
-		return max(env.Resolution, p.when(paused.Stamp)+paused.For-p.Fleet.Now)
+		return max(env.Resolution, p.when(paused.EntryRef)+paused.For-p.Fleet.Now)
 	}
 	return 0
 }
 
 // Spent returns the promotions that count against this sentinel's budget, the latest last.
-func (p *Pauses) Spent() []ledger.Stamp {
+func (p *Pauses) Spent() []ledger.EntryRef {
 	f, budget := p.Fleet, p.Fleet.Config.Budget
 	if f.Agreed == nil {
 		return nil
@@ -109,7 +109,7 @@ func (p *Pauses) Due() ledger.Record {
 	budget := p.Fleet.Config.Budget
 	switch {
 	case f.Failover() != nil:
-	case paused != nil && paused.For != 0 && f.Timer.Due(p.when(paused.Stamp)+paused.For):
+	case paused != nil && paused.For != 0 && f.Timer.Due(p.when(paused.EntryRef)+paused.For):
 		return &ledger.Resume{Ref: f.Agreed.Ref, Expired: paused.Index}
 	case paused == nil && p.overBudget():
 		oldest := p.Spent()[0]

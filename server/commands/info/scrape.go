@@ -9,6 +9,6 @@ import (
 // all clients, so its cost does not grow with their number.
 func Scrape(e *engine.Parts) []byte {
 	w := newWriter()
-	w.reading = reading{Parts: e, common: report.Glance(&e.Front), formerNames: true}
+	w.reading = reading{Parts: e, common: report.Summary(&e.Front), formerNames: true}
 	return w.write([][]byte{[]byte("everything")})
 }

@@ -2,8 +2,8 @@ package core
 
 import "time"
 
-// Stamp dates a snapshot file.
-type Stamp struct {
+// FileAge dates a snapshot file.
+type FileAge struct {
 	// Made is when the snapshot began, in whole seconds. Unlike Modified, it survives a copy of the file.
 	Made, Modified time.Time
 	Bytes          int64
@@ -11,7 +11,7 @@ type Stamp struct {
 
 // copied reports whether the file was modified too long after its snapshot for that to be the end of the save. Its time
 // of modification then says nothing about its data.
-func (s Stamp) copied() bool {
+func (s FileAge) copied() bool {
 	const slackSeconds, slowestBytesPerSecond = 2, 1 << 20
 	return int64(s.Modified.Sub(s.Made)/time.Second) > slackSeconds+s.Bytes/slowestBytesPerSecond
 }
@@ -30,7 +30,7 @@ const (
 
 // DumpFacts describe an RDB file that a start has passed over, and the AOF that it has loaded instead.
 type DumpFacts struct {
-	Dump, Base Stamp
+	Dump, Base FileAge
 	// LogModified is when any part of the AOF was last written.
 	LogModified time.Time
 	Logged      Logged

@@ -7,8 +7,8 @@ import (
 )
 
 func TestDumpAge(t *testing.T) {
-	file := func(made, modified int64) Stamp {
-		return Stamp{Made: time.Unix(made, 0), Modified: time.Unix(modified, 0)}
+	file := func(made, modified int64) FileAge {
+		return FileAge{Made: time.Unix(made, 0), Modified: time.Unix(modified, 0)}
 	}
 	large := file(150, 160)
 	large.Bytes = 8 << 20

@@ -7,12 +7,12 @@ import (
 	"valkey/server/sessions/receipts"
 )
 
-// audience is a primary's view of the crash-protected subscribers that may get local messages. It decides what the
+// subscribers is a primary's view of the crash-protected subscribers that may get local messages. It decides what the
 // [localLog] covers, and keeps their recovery points within that.
 //
 // While all of them are connected, only the messages that one of them gets are kept. The channels of an absent one are
 // unknown, so all messages are kept until it has had time to return.
-type audience struct {
+type subscribers struct {
 	all *Protector
 	// latest is the offset that a new recovery point must exceed: that of the last message, absence or new source.
 	latest int64
@@ -39,15 +39,15 @@ const (
 	reviewEveryBytes = generationBytes / 4
 )
 
-func (a *audience) awaitsReturn() bool { return a.returnMs != 0 }
+func (a *subscribers) awaitsReturn() bool { return a.returnMs != 0 }
 
-func (a *audience) noteMessages(offset int64, bytes int) {
+func (a *subscribers) noteMessages(offset int64, bytes int) {
 	a.latest = max(a.latest, offset)
 	a.bytes += bytes
 }
 
 // noteAbsence is called when a subscriber has lost its connection or its primary, and may recover here.
-func (a *audience) noteAbsence(key receipts.Key) {
+func (a *subscribers) noteAbsence(key receipts.Key) {
 	e := a.all.Engine
 	if !a.awaitsReturn() {
 		a.absent = map[receipts.Key]bool{}
@@ -60,7 +60,7 @@ func (a *audience) noteAbsence(key receipts.Key) {
 }
 
 // release stops waiting for a session that its front port has finished with, as it says just after a client has left.
-func (a *audience) release(key receipts.Key) {
+func (a *subscribers) release(key receipts.Key) {
 	delete(a.absent, key)
 	if len(a.absent) == 0 {
 		a.returnMs = 0
@@ -69,9 +69,9 @@ func (a *audience) release(key receipts.Key) {
 
 // inherit takes over the former primary's log. It gives up the sources that this server lacks, so their subscribers are
 // closed instead of waiting in vain.
-func (a *audience) inherit() {
+func (a *subscribers) inherit() {
 	c := a.all
-	*a = audience{all: c}
+	*a = subscribers{all: c}
 	c.cutLocal()
 	next := c.local.coverage
 	next.sources &= c.Engine.Front.Sources()
@@ -85,7 +85,7 @@ func (a *audience) inherit() {
 }
 
 // enroll records in a session's state which sources it depends on, and makes the logs cover them.
-func (a *audience) enroll(cl *session.Client) {
+func (a *subscribers) enroll(cl *session.Client) {
 	c := a.all
 	cl.Kept.Sources = cl.Subs.Sources() & c.Engine.Front.Sources()
 	if cl.Kept.Sources&^c.local.coverage.sources != 0 && c.isLeading() {
@@ -98,7 +98,7 @@ func (a *audience) enroll(cl *session.Client) {
 
 // prepareBoundary makes the stream's end a valid recovery point for a subscriber, by adding a PING if a local message
 // is still waiting for the next byte. It reports false if the stream must not grow, as during a pause.
-func (a *audience) prepareBoundary(cl *session.Client) bool {
+func (a *subscribers) prepareBoundary(cl *session.Client) bool {
 	c := a.all
 	a.enroll(cl)
 	if cl.Kept.Sources == 0 {
@@ -117,7 +117,7 @@ func (a *audience) prepareBoundary(cl *session.Client) bool {
 }
 
 // step runs at the end of a primary's batch.
-func (a *audience) step(nowMs clock.Instant) {
+func (a *subscribers) step(nowMs clock.Instant) {
 	c := a.all
 	sources := c.Engine.Front.Sources()
 	if a.awaitsReturn() && !c.mayRecover() {
@@ -141,7 +141,7 @@ func (a *audience) step(nowMs clock.Instant) {
 }
 
 // renewPoints asks for new recovery points in place of outdated ones. It returns the sources that subscribers need.
-func (a *audience) renewPoints() (needed session.Sources) {
+func (a *subscribers) renewPoints() (needed session.Sources) {
 	mayProbe := a.all.Engine.Changes.Allows(change.Heartbeat)
 	for _, v := range a.all.protections {
 		sources := v.client.Subs.Sources() & a.sources
