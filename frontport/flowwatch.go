@@ -61,7 +61,7 @@ func (w *flowWatch) nextRound() (hasBegun bool, wait time.Duration) {
 	return true, watchEvery
 }
 
-// look reports whether the connection fd has been silent for Timeouts.Unreachable, and whether it is also forgotten.
+// look reports whether the connection fd has been silent for Timeouts.Forgotten, and whether it is also forgotten.
 // It must be called in each round, but asks the kernel about a healthy, idle connection only in some.
 func (w *flowWatch) look(fd int32, f *flow, via *route) (isOverdue, isForgotten bool) {
 	if !f.awaitsAck && f.suspicion == nil && fd%idleRounds != w.round {
@@ -74,7 +74,7 @@ func (w *flowWatch) look(fd int32, f *flow, via *route) (isOverdue, isForgotten 
 		f.probeQuickly(fd, true)
 		return false, false
 	}
-	isOverdue = silence >= w.port.timeouts().Unreachable
+	isOverdue = silence >= w.port.timeouts().Forgotten
 	isForgotten = w.isForgotten(fd, f)
 	w.probe(via)
 	return isOverdue, isOverdue && isForgotten

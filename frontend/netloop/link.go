@@ -1,6 +1,7 @@
 package netloop
 
 import (
+	"maps"
 	"net/netip"
 	"slices"
 	"sync/atomic"
@@ -100,7 +101,9 @@ func (l *Loop) readLink(k *link) {
 		l.linkInput = make([]byte, linkReadMax)
 	}
 	// Part of a TLS record counts too, though it yields no bytes yet.
-	k.responder.Hear(time.Duration(l.turnBegan.Load()))
+	if k.responder.Hear(&k.outbox, time.Duration(l.turnBegan.Load())) {
+		l.queueLink(k)
+	}
 	piece := l.linkInput[:l.read(k.conn, l.linkInput)]
 	// A frame can fill the current batch of requests and so make it run. That may close any connection, including this
 	// link.
@@ -146,6 +149,8 @@ func (l *Loop) takeFrame(k *link, f *mux.Frame) error {
 	case f.Kind == mux.KindPing:
 		k.responder.Answer(&k.outbox, f)
 		l.queueLink(k)
+	case f.Kind == mux.KindChallenge:
+		l.takeAnswer(k, f)
 	case f.Kind == mux.KindDrop:
 		l.dropNamedLink(f.Name())
 	case f.Kind == mux.KindNote:
@@ -162,12 +167,25 @@ func (l *Loop) takeFrame(k *link, f *mux.Frame) error {
 		return k.outbox.Credit(&s.account, f.Value)
 	case f.Kind == mux.KindResume:
 		l.resumeStream(s, f)
-	case f.Kind == mux.KindEnd:
+	case f.Kind == mux.KindEnd && !s.account.HoldEnd():
 		l.endStream(s)
 	case f.Kind == mux.KindClose:
 		l.loseStream(s)
 	}
 	return nil
+}
+
+// takeAnswer runs the input that k has held, if f shows that its front port is back. The link counts as cut off until
+// the next sweep, so no element goes to a blocked command whose end is among that input.
+func (l *Loop) takeAnswer(k *link, f *mux.Frame) {
+	if !k.responder.TakeAnswer(f) {
+		return
+	}
+	for _, id := range slices.Sorted(maps.Keys(k.streams)) { // Clients that have connected earlier go first.
+		if s := k.streams[id]; s != nil {
+			l.releaseHeld(s)
+		}
+	}
 }
 
 // dropNamedLink closes a link that its front port has given up, with the streams that have not migrated.
@@ -195,12 +213,13 @@ func (l *Loop) watchLink(k *link) {
 	if k.conn.flow.Closed() || k.isReplaced {
 		return
 	}
+	if k.responder.Sweep(&k.outbox, l.now) {
+		l.queueLink(k)
+	}
 	unacknowledged, _ := sockets.Unacknowledged(k.conn.fd)
 	k.isCutOff.Store(k.responder.IsCutOff(unacknowledged))
 	if k.responder.IsDead(&k.outbox, unacknowledged, time.Duration(l.server.keepAlive.Load())) {
 		l.dropBrokenLink(k, mux.ErrSilent)
-	} else if k.responder.Sweep(&k.outbox, l.now) {
-		l.queueLink(k)
 	}
 }
 

@@ -20,6 +20,8 @@ type frontPort struct {
 	*client
 	frames  mux.Decoder
 	streams map[uint32]*farStream
+	// challenge is the number of the last one.
+	challenge uint32
 }
 
 type farStream struct {
@@ -78,6 +80,8 @@ func (p *frontPort) await(done func() bool) {
 			case f == nil:
 			case f.Kind == mux.KindData:
 				p.streams[f.Stream].got = append(p.streams[f.Stream].got, f.Bytes...)
+			case f.Kind == mux.KindChallenge:
+				p.challenge = f.Value
 			case f.Kind == mux.KindCredit:
 				p.streams[f.Stream].credit += int(f.Value)
 			default:
@@ -338,4 +342,31 @@ func TestOnlyTheLatestMigrationOfAKnownStreamCounts(t *testing.T) {
 	old.Close()
 	eventually(t, "only the stream that has migrated is left", func() bool { return h.opened() == 1 })
 	next.ask(2, "PING\r\n", "+PONG\r\n")
+}
+
+func TestLateInputRunsOnlyForStreamsThatOutlastTheChallenge(t *testing.T) {
+	h := &echo{}
+	p := dialLink(t, start(t, Config{}, h), 0)
+	p.streams[0] = new(farStream) // It takes the frames of the link itself.
+	p.open(1, 2, 3)
+	var o mux.Outbox
+	o.AllowChallenges()
+	o.Ping(mux.Ping{Name: 7, Period: time.Millisecond, Unreachable: sweepEvery})
+	p.send(string(o.Next(mux.InitialWindow)))
+	for range 4 { // The server sends a pong in each sweep.
+		p.streams[0].endBy = 0
+		p.await(func() bool { return p.streams[0].endBy != 0 })
+	}
+
+	o = mux.Outbox{}
+	o.Ping(mux.Ping{Name: 7, Period: time.Hour, Unreachable: time.Hour})
+	p.send(dataFrame(1, "ECHO late\r\n") + dataFrame(2, "ECHO a\r\n") + frameOf(mux.KindEnd, 2, 1, "") +
+		dataFrame(3, "ECHO b\r\n") + string(o.Next(mux.InitialWindow)))
+	p.await(func() bool { return p.challenge != 0 })
+	p.send(frameOf(mux.KindClose, 1, 0, "") + frameOf(mux.KindChallenge, 0, int(p.challenge), ""))
+	p.ask(3, "ECHO c\r\n", "$1\r\nb\r\n$1\r\nc\r\n")
+	p.awaitEnd(2, mux.KindClose)
+	if late, halfClosed := p.streams[1].got, p.streams[2].got; len(late) > 0 || string(halfClosed) != "$1\r\na\r\n" {
+		t.Errorf("the abandoned stream gets %q, and the half-closed one %q", late, halfClosed)
+	}
 }

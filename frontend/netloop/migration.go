@@ -68,6 +68,7 @@ func (l *Loop) resumeStream(s *stream, f *mux.Frame) {
 		k.outbox.Refuse(f.Stream)
 		l.loseStream(s)
 	}
+	l.releaseHeld(s)
 }
 
 // vouch lifts the limit on the link's unacknowledged data, if the stream's client has logged in.

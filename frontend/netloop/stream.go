@@ -128,7 +128,7 @@ func (l *Loop) detach(s *stream) {
 	}
 }
 
-// receive handles the data of a frame for s. Usually the connection reads it at once; any rest is copied to s.waiting.
+// receive handles the data of a frame for s.
 func (l *Loop) receive(s *stream, b []byte) error {
 	if s.ended && s.account.IsRecalled() { // The front port has yet to learn that the migration has failed.
 		return nil
@@ -139,6 +139,25 @@ func (l *Loop) receive(s *stream, b []byte) error {
 	if err := s.account.Receive(len(b)); err != nil {
 		return err
 	}
+	if !s.account.Hold(&s.link.Load().responder, b) {
+		l.deliver(s, b)
+	}
+	return nil
+}
+
+// releaseHeld delivers what has arrived for s while its link was cut off, unless that still lasts.
+func (l *Loop) releaseHeld(s *stream) {
+	b, hasEnded := s.account.Release(&s.link.Load().responder)
+	if len(b) > 0 {
+		l.deliver(s, b)
+	}
+	if hasEnded && !s.conn.flow.Closed() {
+		l.endStream(s)
+	}
+}
+
+// deliver gives input to the connection of s. Usually that reads it at once; any rest is copied to s.waiting.
+func (l *Loop) deliver(s *stream, b []byte) {
 	s.arriving = b
 	l.readable(s.conn)
 	if len(s.arriving) > 0 && !s.conn.flow.Closed() {
@@ -147,7 +166,6 @@ func (l *Loop) receive(s *stream, b []byte) error {
 		l.queueReread(s.conn)
 	}
 	s.arriving = nil
-	return nil
 }
 
 // endStream notes that nothing follows the input that a stream has received.
@@ -162,6 +180,7 @@ func (l *Loop) endStream(s *stream) {
 
 // loseStream treats s like a connection whose socket has failed.
 func (l *Loop) loseStream(s *stream) {
+	s.account.DropHeld()
 	s.ended = true
 	l.queueReread(s.conn)
 	l.losePeer(s.conn)

@@ -34,7 +34,7 @@ func (w *handOverWait) begin() {
 // or is unreachable.
 func (w *handOverWait) isHopeless() bool {
 	limit := w.session.pool.Timeouts.HandOverWait
-	if w.session.stall != nil {
+	if w.session.isStalled {
 		limit = w.session.pool.Timeouts.Link
 	}
 	return limit != 0 && w.session.carrier.silence() >= limit

@@ -72,8 +72,9 @@ const (
 
 // Limits of Timeouts, and of the watch over links.
 const (
-	retryMax       = 250 * time.Millisecond
-	unreachableMin = time.Second
+	retryMax = 250 * time.Millisecond
+	// outageMin is the silence from which the path to a server has an outage. By then TCP has repeated a packet twice.
+	outageMin = time.Second
 	// failoverAllowance is how long the sentinels may take to replace a primary that they have found down.
 	failoverAllowance = 3 * time.Second
 

@@ -58,6 +58,9 @@ func (k *Link) Connected(socket LinkSocket, level keep.LinkLevel, name uint64) {
 	if level >= keep.Migration {
 		k.outbox.AllowMigration()
 	}
+	if level >= keep.Challenges {
+		k.outbox.AllowChallenges()
+	}
 	k.watch.connected(name)
 	k.dropPredecessor()
 	k.watch.ping()
@@ -144,6 +147,8 @@ func (k *Link) take(f *mux.Frame) error {
 		return mux.ErrFrame
 	case f.Kind == mux.KindPong:
 		k.watch.takePong(f)
+	case f.Kind == mux.KindChallenge:
+		k.answerChallenge(f)
 	case t == nil:
 	case f.Kind == mux.KindData:
 		if err := t.account.Receive(len(f.Bytes)); err != nil {
@@ -169,6 +174,17 @@ func (k *Link) take(f *mux.Frame) error {
 		t.session.serverLost(errRetired)
 	}
 	return nil
+}
+
+// answerChallenge lets the server run what has arrived after a silence, except for clients that have left. If this
+// front port has only stalled, the path was healthy, and a client may have sent and closed on purpose.
+func (k *Link) answerChallenge(f *mux.Frame) {
+	if k.pool.watcher.stall < outageMin/2 {
+		for _, t := range k.orderedStreams() {
+			t.session.dropIfAbandoned()
+		}
+	}
+	k.outbox.Challenge(f.Value)
 }
 
 // flush writes batches for as long as the socket takes them.

@@ -54,7 +54,7 @@ func (t *stream) migrate(to *Link) {
 	delete(from.streams, t.account.ID())
 	t.formerLinks = append(t.formerLinks, from)
 	to.outbox.Migrate(&t.account, to.attach(t), t.home)
-	t.session.beginStall()
+	t.session.isStalled = t.session.isStalled || from.watch.isSuspect()
 }
 
 // resume completes a migration, to which the server has agreed with f.

@@ -1,7 +1,6 @@
 package core
 
 import (
-	"cmp"
 	"io"
 
 	"valkey/protocol/keep"
@@ -61,8 +60,8 @@ func (s *Session) move() {
 		return
 	}
 	waitsSince := s.pool.Now
-	if s.stall != nil {
-		waitsSince = cmp.Or(s.stall.waitsSince, waitsSince)
+	if s.isStalled && s.stallLimit() != 0 {
+		waitsSince -= s.waited(s.carrier.silence())
 	}
 	s.leaveServer()
 	s.phase, s.search = resting, &search{session: s, pause: DialPause, isHeld: true}
@@ -92,7 +91,7 @@ func (s *Session) leaveServer() {
 		s.carrier.leave()
 	}
 	s.carrier, s.handOverWait = nil, nil
-	s.stall = nil
+	s.isStalled = false
 	s.replies.held.Clear(&s.pool.blocks)
 }
 

@@ -13,7 +13,7 @@ import (
 
 // cut lets TCP get no acknowledgement on the present link, until the pool has noticed.
 func (r *rig) cut() {
-	r.server.unacknowledged = r.Timeouts.Unreachable
+	r.server.unacknowledged = outageMin
 	r.pass(r.Timeouts.pingPeriod())
 }
 
@@ -73,6 +73,7 @@ func TestLinkThatReturnsGetsTheHeldRequestsOfThoseWhoStillWait(t *testing.T) {
 		r.cut()
 		r.request("b")
 		r.session.requests.ended = hasLeft
+		r.session.Serve(false)
 		r.pass(3 * time.Minute)
 		r.link, r.server.unacknowledged = first, 0
 		if !first.isClosed {
@@ -80,6 +81,32 @@ func TestLinkThatReturnsGetsTheHeldRequestsOfThoseWhoStillWait(t *testing.T) {
 		}
 		r.pass(sweepEvery)
 		r.expect("", want)
+	}
+}
+
+func TestChallengeIsAnsweredBehindTheEndOfAnAbandonedStream(t *testing.T) {
+	const closed, answer = "X\x00\x00\x00\x01\x00\x00\x00\x00", "Q\x00\x00\x00\x00\x00\x00\x00\x07"
+	for name, c := range map[string]struct {
+		hasLeft, hasStalled bool
+		want                string
+	}{
+		"the client waits":           {want: answer},
+		"it has left":                {hasLeft: true, want: closed + answer},
+		"the front port has stalled": {hasLeft: true, hasStalled: true, want: answer},
+	} {
+		r := liveRig(t, progressFrame(keep.Idle))
+		link := r.link
+		if c.hasStalled {
+			r.Now += outageMin
+		}
+		r.request("a")
+		r.client.hasHungUp = c.hasLeft
+		r.server.in, r.server.out = []byte(answer), nil
+		link.Serve(true)
+		r.links.flush()
+		if string(r.server.out) != c.want {
+			t.Errorf("%s: the server gets %q", name, r.server.out)
+		}
 	}
 }
 

@@ -74,7 +74,7 @@ func (r *rig) DialLink(k *Link, _ Dial) func() {
 }
 
 func newRig(t *testing.T) *rig {
-	r := &rig{t: t, level: keep.Migration}
+	r := &rig{t: t, level: keep.Challenges}
 	r.Pool = NewPool(r, "m")
 	r.Now = time.Hour
 	settings := timers.Settings{DownAfter: 30 * time.Second, RecoverWithin: 1500 * time.Millisecond}

@@ -219,6 +219,7 @@ func (q *search) fail(why error) {
 	case errors.Is(why, ErrNoLinks), errors.Is(why, errReplaced),
 		errors.Is(why, errRetired) && !errors.Is(q.trouble, errRetired):
 		q.trouble = why
+		q.isHeld = q.isHeld || p.Now-q.waitsSince >= outageMin
 		q.seek() // Retry at once, on a dedicated connection or a new link.
 	case IsFinal(why):
 		s.exit.abandon(why)

@@ -34,10 +34,12 @@ type Session struct {
 	search *search
 	// handOverWait is nil unless the session is live and waiting for a former primary to hand it over.
 	handOverWait *handOverWait
-	// stall is nil unless the session is live and its carrier takes nothing.
-	stall *stall
+	// busySince is when the client has last sent a request while it waited for nothing.
+	busySince time.Duration
 
 	phase phase
+	// isStalled is set while the session is live, and its carrier is cut off or is being replaced for its silence.
+	isStalled bool
 	// paused is set while the client is not read because the request buffer is full.
 	paused   bool
 	loggedIn bool
@@ -102,7 +104,7 @@ func (s *Session) Serve(readable bool) {
 }
 
 // forwards reports whether requests go to a server as they come.
-func (s *Session) forwards() bool { return s.phase == live && s.handOverWait == nil && s.stall == nil }
+func (s *Session) forwards() bool { return s.phase == live && s.handOverWait == nil && !s.isStalled }
 
 // clientHasLeft reports whether the client has ended its input, even behind unread requests.
 func (s *Session) clientHasLeft() bool {
@@ -132,6 +134,9 @@ func (s *Session) readClient() {
 		s.requests.ended = true // A client that closes only its sending side still gets its replies.
 	case len(b) > 0 && s.phase != closing:
 		isFirst := s.requests.Unread() == 0
+		if isFirst && s.isAtRest(keep.Idle|keep.Listens) {
+			s.busySince = s.pool.Now
+		}
 		s.requests.Push(&s.pool.blocks, b)
 		if isFirst && s.search != nil && s.isCounted {
 			s.search.hurry()
@@ -274,13 +279,11 @@ func (s *Session) tick() bool {
 		s.search.tick()
 	case s.handOverWait != nil:
 		s.handOverWait.tick()
-	case s.stall != nil:
-		s.stall.tick()
 	}
 	if s.exit.leavesAt != 0 && s.phase < closing {
 		s.pool.drain.tick(s)
 	}
 	s.advance()
-	return s.search != nil || s.handOverWait != nil || s.stall != nil || s.exit.closesAt != 0 ||
+	return s.search != nil || s.handOverWait != nil || s.exit.closesAt != 0 ||
 		s.exit.leavesAt != 0 || s.recoveryPoints.confirmAt != 0
 }

@@ -1,51 +1,39 @@
 package core
 
 import (
-	"cmp"
 	"time"
 
 	"valkey/protocol/keep"
 )
 
-// stall is the state of a live session that can send nothing, because its link is unreachable or its stream is
-// migrating. The server still has the session. Further requests stay here, so that a failover finds them in no doubt.
-type stall struct {
-	session *Session
-	began   time.Duration
-	// waitsSince is when the client began to wait in this stall, or 0.
-	waitsSince time.Duration
-}
+// This file has what a live session does while its server cannot be reached. The server still has the session, which is
+// stalled: further requests stay here, so that a failover finds them in no doubt.
 
-func (s *Session) beginStall() {
-	if s.stall == nil {
-		s.stall = &stall{session: s, began: s.pool.Now}
-		s.pool.keepTime(s)
+// endure is called a few times a second while the session's carrier has been silent for outageMin or longer. isCutOff
+// says that packets are lost. Otherwise the server may only be busy.
+func (s *Session) endure(silence time.Duration, isCutOff bool) {
+	if s.phase != live {
+		return
 	}
-}
-
-func (w *stall) tick() {
-	s, p := w.session, w.session.pool
-	// A client that has timed out may repeat its requests elsewhere. One that hangs up in a quick migration has not.
-	if p.Now-w.began >= p.Timeouts.pingPeriod() && (s.requests.ended || s.paused) && s.clientHasLeft() {
+	s.isStalled = s.isStalled || isCutOff
+	if s.isStalled && s.paused && s.client.HasHungUp() { // The end of its input is behind unread requests.
 		s.exit.finish()
-		return
+	} else if limit := s.stallLimit(); s.isStalled && limit != 0 && s.waited(silence) >= limit {
+		s.replies.held.Clear(&s.pool.blocks)
+		s.exit.abandon(ErrNoPrimary(s.pool.name, limit, errUnreachable.Error()))
 	}
-	limit := w.limit()
-	if limit == 0 {
-		w.waitsSince = 0
-		return
-	}
-	w.waitsSince = cmp.Or(w.waitsSince, p.Now)
-	if p.Now-w.waitsSince >= limit {
-		s.replies.held.Clear(&p.blocks)
-		s.exit.abandon(ErrNoPrimary(p.name, limit, errUnreachable.Error()))
-	}
+	s.advance()
 }
 
-// limit returns how long the client may wait, or 0 if it waits for nothing. Even a request that is held here waits
-// as it would on a TCP connection, since some workers exit when theirs is closed.
-func (w *stall) limit() time.Duration {
-	s, t := w.session, &w.session.pool.Timeouts
+// waited returns how much of a silence the client has spent waiting.
+func (s *Session) waited(silence time.Duration) time.Duration {
+	return min(silence, s.pool.Now-s.busySince)
+}
+
+// stallLimit returns how long the client may wait, or 0 if there is no limit. Even a request that is held here waits as
+// it would on a TCP connection, since some workers exit when theirs is closed.
+func (s *Session) stallLimit() time.Duration {
+	t := &s.pool.Timeouts
 	switch caches := s.frames.Progress.Flags.Has(keep.Caches); {
 	case !caches && s.requests.Unread() == 0 && s.isAtRest(keep.Idle|keep.Listens):
 		return 0
@@ -55,4 +43,14 @@ func (w *stall) limit() time.Duration {
 		return t.ProtectedWait
 	}
 	return t.Wait
+}
+
+// dropIfAbandoned ends the session if its client has left requests behind that have not run. It may have timed out, and
+// be repeating them elsewhere.
+func (s *Session) dropIfAbandoned() {
+	hasRequests := s.phase != live || s.requests.Unread() > 0 || s.frames.Progress.Taken != s.requests.sent
+	if hasRequests && s.clientHasLeft() {
+		s.exit.finish()
+		s.advance()
+	}
 }

@@ -26,12 +26,10 @@ func (t *stream) Served() { t.session.advance() }
 
 func (t *stream) advance() {
 	s, k := t.session, t.link
-	if s.stall != nil {
-		if t.account.IsRecalled() || k.watch.isUnreachable() {
-			return
-		}
-		s.stall = nil
+	if t.account.IsRecalled() || s.isStalled && k.watch.isUnreachable() {
+		return
 	}
+	s.isStalled = false
 	sends := s.hasUnsent() && !t.account.Stalled()
 	hasNews := t.needsCredit() && k.outbox.Replenish(&t.account, s.replies.backlog(), s.replies.window())
 	if s.phase == live && s.recoveryPoints.confirm(&s.frames.Progress, s.pool.Now, sends || hasNews) {

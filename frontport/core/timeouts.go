@@ -20,8 +20,8 @@ type Timeouts struct {
 
 	// Link is how long a link may be silent while its server answers another.
 	Link time.Duration
-	// Unreachable is how long a connection to a server may get no acknowledgement from TCP before it is sent nothing more.
-	Unreachable time.Duration
+	// Forgotten is Link for a connection without pings. Giving that up closes its client, so it gets longer.
+	Forgotten time.Duration
 	// HandOverWait is the silence of a former primary after which no session waits for a hand-over. 0 means never.
 	HandOverWait time.Duration
 
@@ -56,15 +56,14 @@ func (f Fleet) Timeouts(wait time.Duration, isSet bool) Timeouts {
 	link := timers.Link(cmp.Or(f.Silence(), wait))
 	// Most of the wait is left for a client that connects just as a link dies.
 	t.Link = max(min(link, t.Wait/3), timers.SilenceMin)
-	// A spare link gets its chance first, and TCP that of two repetitions.
-	t.Unreachable = max(link, 2*t.Link, unreachableMin)
+	t.Forgotten = max(link, 2*t.Link, outageMin)
 	if f.RecoverWithin != 0 {
 		t.Retry, t.HandOverWait = min(max(f.Crash()/4, DialPause), retryMax), t.Link
 	}
 	return t
 }
 
-func (t *Timeouts) pingPeriod() time.Duration { return t.Link / 4 }
+func (t *Timeouts) pingPeriod() time.Duration { return min(t.Link, outageMin) / 4 }
 
 // suspicion is the silence after which a link gets a spare.
 func (t *Timeouts) suspicion() time.Duration { return t.Link / 2 }

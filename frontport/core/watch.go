@@ -21,7 +21,7 @@ type watch struct {
 	// unheard is how long the server had received nothing, according to its last pong.
 	unheard     time.Duration
 	firstPongAt time.Duration
-	// lostAt is since when TCP has had no acknowledgement. It is 0 until that has lasted for Timeouts.Unreachable.
+	// lostAt is since when TCP has had no acknowledgement. It is 0 until that has lasted for outageMin.
 	lostAt time.Duration
 
 	spare *Link
@@ -54,7 +54,7 @@ func (w *watch) ping() {
 	if w.name == 0 || k.isClosed || k.socket.Unsent() > 0 || w.isUnreachable() {
 		return
 	}
-	ping := mux.Ping{Name: w.name, Period: t.pingPeriod(), Unreachable: t.Unreachable}
+	ping := mux.Ping{Name: w.name, Period: t.pingPeriod(), Unreachable: outageMin}
 	if k.level < keep.Migration { // That server would end the link.
 		ping.Unreachable = outageMax
 	}
@@ -112,22 +112,32 @@ func (w *watch) linkHasEnded() {
 	w.outlivesLink = w.isUnreachable() || !isWatched
 }
 
-// askKernel stalls the link's sessions if its packets get no acknowledgement. That needs no spare, since the kernel of
-// a busy server acknowledges. Sessions that have nothing to lose look for another link.
+// askKernel finds out whether the link is cut off: its packets get no acknowledgement. That needs no spare, since the
+// kernel of a busy server acknowledges. Sessions that have nothing to lose look for another link.
 func (w *watch) askKernel() {
 	k := w.link
 	if k.socket == nil || k.isClosed {
 		return
 	}
 	switch silence, _ := k.socket.Unacknowledged(); {
-	case silence < k.pool.Timeouts.Unreachable:
+	case w.isUnreachable() == (silence >= outageMin):
+	case w.isUnreachable():
 		w.lostAt = 0
-	case !w.isUnreachable():
+		for _, t := range k.orderedStreams() {
+			t.session.advance()
+		}
+	default:
 		w.lostAt = max(k.pool.Now-silence, 1)
 		k.pool.links.setApart(k)
 		k.loseStreams(errUnreachable, func(t *stream) bool { return t.session.phase == greeting })
-		for _, t := range k.orderedStreams() {
-			t.session.beginStall()
+	}
+}
+
+// tellSessions passes a long silence on to the link's sessions.
+func (w *watch) tellSessions() {
+	if silence := w.silence(); silence >= outageMin {
+		for _, t := range w.link.orderedStreams() {
+			t.session.endure(silence, w.isUnreachable())
 		}
 	}
 }

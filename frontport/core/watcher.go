@@ -57,6 +57,7 @@ func (r *watcher) ping() {
 	r.pingedAt = p.Now
 	for _, k := range p.links.all {
 		k.watch.askKernel()
+		k.watch.tellSessions()
 		k.watch.ping()
 	}
 }

@@ -10,9 +10,10 @@ type LinkLevel uint8
 
 // Each level includes those before it.
 const (
-	Plain     LinkLevel = iota // release 0.6.0
-	Pings                      // release 0.7.0
-	Migration                  // streams can continue on another link
+	Plain      LinkLevel = iota // release 0.6.0
+	Pings                       // release 0.7.0
+	Migration                   // release 0.8.0: streams can continue on another link
+	Challenges                  // the server holds what arrives after an outage until the front port has answered
 )
 
 // A front port announces its level in the high bits of a link's number. Older servers take those as a part of the
@@ -23,14 +24,19 @@ const (
 	AsksForMigration = 0b111 << 29
 )
 
-const pingsWord, migrationWord = " PINGS", " MIGRATION"
+// A front port of 0.8.0 reads only the last word, and never switches challenges on.
+const (
+	pingsWord      = " PINGS"
+	migrationWord  = " MIGRATION"
+	challengesWord = " CHALLENGES" + migrationWord
+)
 
 // LinkAnswer returns the line with which a server that has so many event loops accepts the link with that number.
 func LinkAnswer(number uint32, loops int) []byte {
 	line := strconv.AppendInt([]byte(LinkOK), int64(loops), 10)
 	switch {
 	case number&AsksForMigration == AsksForMigration:
-		line = append(line, migrationWord...)
+		line = append(line, challengesWord...)
 	case number&asksForPings != 0:
 		line = append(line, pingsWord...)
 	}
@@ -42,6 +48,8 @@ func ParseLinkAnswer(line string) (loops int, level LinkLevel, ok bool) {
 	text, ok := strings.CutPrefix(line, LinkOK)
 	text = strings.TrimSpace(text)
 	switch {
+	case strings.HasSuffix(text, challengesWord):
+		level = Challenges
 	case strings.HasSuffix(text, migrationWord):
 		level = Migration
 	case strings.HasSuffix(text, pingsWord):

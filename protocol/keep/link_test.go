@@ -15,12 +15,18 @@ func TestFrontPortHearsOnlyOfTheLevelThatItAsksFor(t *testing.T) {
 		{5, "+OK 4\r\n", keep.Plain},
 		{5 | 1<<31, "+OK 4 PINGS\r\n", keep.Pings},
 		{5 | 1<<31 | 1<<30, "+OK 4 PINGS\r\n", keep.Pings},
-		{5 | keep.AsksForMigration, "+OK 4 MIGRATION\r\n", keep.Migration},
+		{5 | keep.AsksForMigration, "+OK 4 CHALLENGES MIGRATION\r\n", keep.Challenges},
 	} {
 		line := string(keep.LinkAnswer(c.number, 4))
 		if loops, level, ok := keep.ParseLinkAnswer(line); line != c.line || !ok || loops != 4 || level != c.level {
 			t.Errorf("link %d gets %q, which is read as %d, %v, %v", c.number, line, loops, level, ok)
 		}
+	}
+}
+
+func TestAnswerOfAServerWithoutChallenges(t *testing.T) {
+	if loops, level, ok := keep.ParseLinkAnswer("+OK 4 MIGRATION\r\n"); !ok || loops != 4 || level != keep.Migration {
+		t.Errorf("it is read as %d, %v, %v", loops, level, ok)
 	}
 }
 

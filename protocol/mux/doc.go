@@ -20,4 +20,11 @@
 //
 // The server's answer has no data with it, so it passes where only small packets do. Until it has come, the stream may
 // be on either link, and the front port must keep both open.
+//
+// # Outages
+//
+// TCP delivers what it was given, however late, and a socket cannot take bytes back without a reset. So after an outage
+// a request may arrive whose client has long given up, with the KindClose for it somewhere behind. The server therefore
+// holds the input of a link that is cut off, and sends a challenge when it hears the link again. The front port closes
+// the streams whose clients have left, and then answers. The server drops what it holds for those, and runs the rest.
 package mux

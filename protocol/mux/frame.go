@@ -33,6 +33,10 @@ const (
 	KindAck     Kind = 'V' // Value more bytes of data have arrived on the link; the stream ID is 0
 	KindMigrate Kind = 'M' // opens a stream as the continuation of one on another link
 	KindResume  Kind = 'U' // the body says from where a migrating stream is to be sent
+
+	// Release 0.8.0 does not know this one.
+
+	KindChallenge Kind = 'Q' // the front port sends the server's Value back; the stream ID is 0
 )
 
 // endValue is the Value of a KindEnd frame. Release 0.6.0 also sends 0, on which its servers run the requests that a
@@ -145,7 +149,7 @@ func (f *Frame) isValid() bool {
 		return f.Value == migrateBytes
 	case KindResume:
 		return f.Value == resumeBytes
-	case KindPong, KindAck:
+	case KindPong, KindAck, KindChallenge:
 		return f.Stream == 0
 	case KindConfirm:
 		return true

@@ -45,9 +45,10 @@ const (
 
 	// EmptyMax is how long a server keeps a link that has no stream.
 	EmptyMax = 10 * time.Second
-	// SilenceMax is the time without pings after which a link is cut off, although TCP works. A server cannot tell a
-	// stalled front port from a proxy that forwards nothing.
-	SilenceMax = time.Minute
+	// unpingedMax replaces Ping.Unreachable for a front port that sends no pings.
+	unpingedMax = time.Minute
+	// PaddingPongs is how many pongs answer Outbox.Pad. They fill a jumbo frame.
+	PaddingPongs = 1024
 	// pongBacklogMax is the length of an unsent batch beyond which Responder.Sweep adds nothing to it.
 	pongBacklogMax = 4 * shareMax
 	// sweepGapMax is the most that the time between two calls of Responder.Sweep counts. The server was busy for the rest.

@@ -1,6 +1,7 @@
 package mux_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -38,14 +39,14 @@ func TestResponder(t *testing.T) {
 	if !r.Sweep(&o, now) || r.IsCutOff(0) {
 		t.Error("a server that was busy sends no pong, or blames the link")
 	}
-	for range mux.SilenceMax / period {
+	for range time.Minute / period {
 		now += period
 		r.Sweep(&o, now)
 	}
 	if !r.IsCutOff(0) {
 		t.Error("a silent link is never cut off")
 	}
-	const idle = mux.SilenceMax / 2
+	const idle = time.Minute / 2
 	if r.IsDead(&o, 0, idle) || r.IsDead(&o, idle, 0) || r.IsDead(&o, idle, 2*idle) || !r.IsDead(&o, idle, idle) {
 		t.Error("the link does not end when TCP's keepalive would end a connection")
 	}
@@ -54,8 +55,73 @@ func TestResponder(t *testing.T) {
 	if r.IsDead(&o, idle, idle) {
 		t.Error("the link ends although a reply is on its way")
 	}
-	r.Hear(now)
+	r.Hear(&o, now)
 	if r.IsCutOff(0) {
 		t.Error("a link that is heard again stays cut off")
+	}
+}
+
+func frameOf(t *testing.T, text string) *mux.Frame {
+	t.Helper()
+	f, _, err := new(mux.Decoder).Next([]byte(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return f
+}
+
+func drain(o *mux.Outbox) string {
+	batch := string(o.Next(mux.InitialWindow))
+	o.Sent(len(batch))
+	return batch
+}
+
+func TestInputOfACutOffLinkWaitsForTheAnswerToTheLastChallenge(t *testing.T) {
+	const challengeFrame = "Q\x00\x00\x00\x00\x00\x00\x00"
+	var r mux.Responder
+	var o mux.Outbox
+	s := mux.NewStream(1, nil)
+	r.Answer(&o, frameOf(t, pingFrame))
+	r.IsCutOff(time.Second)
+	if r.Hear(&o, 1) || s.Hold(&r, []byte("a")) || r.IsCutOff(0) {
+		t.Fatal("a front port that knows no challenges is held up")
+	}
+	r.TakeAnswer(frameOf(t, challengeFrame+"\x00"))
+	for range 2 {
+		r.IsCutOff(time.Second)
+		r.Hear(&o, 1)
+		r.Hear(&o, 1)
+	}
+	if got := drain(&o); got != pongFrame+challengeFrame+"\x01"+challengeFrame+"\x02" {
+		t.Errorf("two outages bring the frames %q", got)
+	}
+	if s.HoldEnd() || !s.Hold(&r, []byte("b")) || !s.HoldEnd() {
+		t.Error("the end is not held exactly if it follows held bytes")
+	}
+	isBack := r.TakeAnswer(frameOf(t, challengeFrame+"\x01"))
+	if b, _ := s.Release(&r); isBack || b != nil || !r.IsCutOff(0) {
+		t.Error("an answer from before the last outage counts")
+	}
+	isBack = r.TakeAnswer(frameOf(t, challengeFrame+"\x02"))
+	if b, hasEnded := s.Release(&r); !isBack || string(b) != "b" || !hasEnded || r.IsCutOff(0) {
+		t.Errorf("the last answer releases %q, %v", b, hasEnded)
+	}
+}
+
+func TestPaddingIsAnsweredAllAtOnce(t *testing.T) {
+	var r mux.Responder
+	var front, server mux.Outbox
+	var frames mux.Decoder
+	front.Pad(mux.Ping{Name: 7, Period: time.Second})
+	for rest := []byte(drain(&front)); len(rest) > 0; {
+		if server.Len() > 0 {
+			t.Fatal("a part is answered")
+		}
+		var f *mux.Frame
+		f, rest, _ = frames.Next(rest)
+		r.Answer(&server, f)
+	}
+	if got := drain(&server); got != strings.Repeat(pongFrame, mux.PaddingPongs) {
+		t.Errorf("the answer has %d bytes", len(got))
 	}
 }

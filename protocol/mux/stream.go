@@ -25,6 +25,8 @@ type Stream struct {
 	// recalled has the last bytes that the stream has sent, while isRecalled is set.
 	recalled   []byte
 	isRecalled bool
+	// held is nil unless a server holds input of the stream back.
+	held *heldInput
 }
 
 // NewStream returns the state of a newly opened stream.

@@ -50,7 +50,7 @@ func (l *hostLink) read() {
 	}
 	l.isAccepted = true
 	for piece := l.arriving(&l.up, math.MaxInt); len(piece) > 0 && !l.isReplaced; {
-		l.responder.Hear(l.port.k.f.Now)
+		l.responder.Hear(&l.outbox, l.port.k.f.Now)
 		frame, rest, err := l.frames.Next(piece)
 		if frame != nil {
 			err = l.take(frame)
