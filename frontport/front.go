@@ -33,6 +33,8 @@ type Options struct {
 	// WaitIsSet means that the operator chose Wait. Otherwise the sentinels' settings may change it; see
 	// core.Fleet.Timeouts.
 	WaitIsSet bool
+	// Waiters are the clients that wait out an outage.
+	Waiters core.Waiters
 	// MaxClients limits the number of clients, including those that are waiting for a primary.
 	MaxClients int
 	// Threads is the number of event loops that forward traffic.

@@ -60,6 +60,7 @@ func newLoop(d *dispatcher, index int) (*loop, error) {
 		ownLinks: ownLinks{watcher: flowWatch{port: d.port}, byWire: map[*wire]*ownLink{}},
 	}
 	l.pool = core.NewPool(&poolShell{loop: l}, d.port.options.Name)
+	l.pool.Waiters = d.port.options.Waiters
 	l.followRoute()
 	return l, nil
 }

@@ -59,10 +59,7 @@ func (s *Session) move() {
 		s.exit.lose()
 		return
 	}
-	waitsSince := s.pool.Now
-	if s.isStalled && s.stallLimit() != 0 {
-		waitsSince -= s.waited(s.carrier.silence())
-	}
+	waitsSince := max(s.pool.Now-s.stalledFor(), 1)
 	s.leaveServer()
 	s.phase, s.search = resting, &search{session: s, pause: DialPause, isHeld: true}
 	s.recoveryPoints.confirmAt = 0

@@ -29,12 +29,14 @@ func (r *rig) expectEndAfter(limit time.Duration) {
 	}
 }
 
+var remoteClient = netip.MustParseAddrPort("192.0.2.1:1")
+
 func TestHowLongASessionWaits(t *testing.T) {
 	const wait, option = 45 * time.Second, 7 * time.Second
 	for name, c := range map[string]struct {
 		flags             keep.Flags
 		before, meanwhile string
-		isSet             bool
+		isSet, isRemote   bool
 		// stalled is the limit on an unreachable link, and detached that without a server.
 		stalled, detached time.Duration
 	}{
@@ -46,12 +48,20 @@ func TestHowLongASessionWaits(t *testing.T) {
 		"has not run":              {flags: keep.Idle, meanwhile: "a", stalled: outageMax, detached: wait},
 		"cache":                    {flags: keep.Idle | keep.Caches, stalled: wait, detached: wait},
 		"may have run, option set": {flags: keep.Idle, before: "a", isSet: true, stalled: option, detached: option},
+
+		"remote, idle":         {flags: keep.Idle, isRemote: true},
+		"remote, may have run": {flags: keep.Idle, before: "a", isRemote: true, stalled: wait, detached: wait},
+		"remote, blocked":      {flags: keep.Waits, isRemote: true, stalled: wait, detached: wait},
+		"remote subscriber":    {flags: keep.Listens, isRemote: true, stalled: wait, detached: wait},
 	} {
 		t.Run(name, func(t *testing.T) {
 			try := func(fault func(*rig), limit time.Duration) {
 				r := liveRig(t, progressFrame(c.flags|keep.CrashProtected))
 				if c.isSet {
 					r.Timeouts = Fleet{}.Timeouts(option, true)
+				}
+				if c.isRemote {
+					r.session.address = remoteClient
 				}
 				r.request(c.before)
 				fault(r)
@@ -62,6 +72,43 @@ func TestHowLongASessionWaits(t *testing.T) {
 			try((*rig).cut, c.stalled)
 			try(func(r *rig) { r.Reroute(errors.New("no quorum")); r.pass(silentAfter) }, c.detached)
 		})
+	}
+}
+
+// The kernel of a frozen primary acknowledges, and so does a proxy that forwards nothing.
+func TestRemoteClientLeavesASilentPrimaryThatIsNotReplaced(t *testing.T) {
+	for waiters, want := range map[Waiters]time.Duration{LocalWaiters: 45 * time.Second, AllWaiters: 0} {
+		r := liveRig(t, progressFrame(keep.Listens))
+		r.Waiters, r.session.address = waiters, remoteClient
+		r.expectEndAfter(want)
+	}
+}
+
+func TestRemoteClientIsNotClosedForAPrimaryThatMayBeBusy(t *testing.T) {
+	r := liveRig(t, progressFrame(keep.Idle))
+	r.Timeouts.Wait, r.session.address = time.Second, remoteClient
+	r.request("a")
+	r.expectEndAfter(r.Timeouts.BusyFailover)
+}
+
+func TestLateHandshakeDoesNotProlongARemoteClientsWait(t *testing.T) {
+	r := liveRig(t, progressFrame(keep.Listens|keep.CrashProtected))
+	r.session.address = remoteClient
+	r.Reroute(errors.New("no quorum"))
+	r.pass(r.Timeouts.Wait - 5*time.Second)
+	r.Reroute(nil)
+	r.expectEndAfter(5 * time.Second)
+}
+
+func TestWaiters(t *testing.T) {
+	own, second, other := netip.MustParseAddr("10.0.0.1"), netip.MustParseAddr("10.0.0.2"), remoteClient.Addr()
+	for text, want := range map[string]int{"": 3, "local": 3, "all": 4, "none": 0} {
+		w, err := ParseWaiters(text)
+		for i, from := range []netip.Addr{netip.IPv6Loopback(), own, second, other} {
+			if err != nil || w.Include(from, own, func(a netip.Addr) bool { return a == second }) != (i < want) {
+				t.Errorf("%q misjudges a client at %v: %v", text, from, err)
+			}
+		}
 	}
 }
 

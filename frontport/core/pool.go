@@ -16,6 +16,7 @@ type Pool struct {
 	// Now is when the current turn began. It must be positive, since a time of 0 means "none" throughout.
 	Now      time.Duration
 	Timeouts Timeouts
+	Waiters  Waiters
 
 	shell Shell
 	// name is the sentinels' name for the primary.

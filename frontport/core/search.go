@@ -11,7 +11,7 @@ import (
 // search is the state of a session that is looking for a server: its first, or the next.
 type search struct {
 	session *Session
-	// waitsSince is when the client began to wait for a server; the timeout (see limit) counts from then. It is 0
+	// waitsSince is when the client began to wait for a server; the timeout (see isOverdue) counts from then. It is 0
 	// for an idle session, which has no timeout until its client sends a request.
 	waitsSince time.Duration
 	// due is when a resting session retries, or when the current handshake times out.
@@ -43,16 +43,18 @@ func (q *search) wait() time.Duration {
 	return q.session.pool.Timeouts.Wait
 }
 
-// limit is wait, unless the next primary may have something for the client that would be lost with its connection: the
-// outcome of a request, or messages. A client with a cache must not go without invalidations for that long.
-func (q *search) limit() time.Duration {
+// isOverdue reports whether the client has had its wait. One that waits outages out gets longer if the next primary may
+// have something that would be lost with its connection: the outcome of a request, or messages. A client with a cache
+// must not go without invalidations for that long.
+func (q *search) isOverdue() bool {
 	s := q.session
-	flags := s.frames.Progress.Flags
-	isOwed := q.recovery != nil && (s.requests.doubtful > 0 || flags.Has(keep.Waits|keep.Listens))
-	if isOwed && !flags.Has(keep.Caches) && !s.requests.ended {
-		return s.pool.Timeouts.OutcomeWait
+	waited, flags := s.pool.Now-q.waitsSince, s.frames.Progress.Flags
+	if q.waitsSince == 0 || waited < q.wait() {
+		return false
 	}
-	return q.wait()
+	isOwed := q.recovery != nil && (s.requests.doubtful > 0 || flags.Has(keep.Waits|keep.Listens))
+	return !isOwed || flags.Has(keep.Caches) || s.requests.ended || !s.waitsOutOutages() ||
+		waited >= s.pool.Timeouts.OutcomeWait
 }
 
 // restart begins again with another primary.
@@ -240,7 +242,9 @@ func (q *search) tick() {
 	s := q.session
 	p := s.pool
 	if s.phase == greeting {
-		if p.Now < q.due {
+		// A handshake that has begun late in the wait does not keep a client from another front port.
+		isLate := p.Now-(q.due-q.wait()) >= outageMin && q.isOverdue() && !s.waitsOutOutages()
+		if p.Now < q.due && !isLate {
 			return
 		}
 		s.carrier.distrust()
@@ -251,8 +255,8 @@ func (q *search) tick() {
 	trouble := cmp.Or(q.trouble, p.mover.trouble)
 	switch {
 	case s.search == nil:
-	case trouble != nil && q.waitsSince != 0 && p.Now-q.waitsSince >= q.limit():
-		s.exit.abandon(ErrNoPrimary(p.name, q.limit(), trouble.Error()))
+	case trouble != nil && q.isOverdue():
+		s.exit.abandon(ErrNoPrimary(p.name, max(q.wait(), (p.Now-q.waitsSince).Truncate(time.Second)), trouble.Error()))
 	case s.phase == resting && p.Now >= q.due:
 		q.seek()
 	}

@@ -50,6 +50,8 @@ type Session struct {
 	isCounted bool
 	// isTimed is set while the session is in Pool.timed.
 	isTimed bool
+	// waits caches waitsOutOutages once knowsIfItWaits is set.
+	waits, knowsIfItWaits bool
 }
 
 // phase is the state of a session. The package comment lists the transitions.
@@ -134,7 +136,7 @@ func (s *Session) readClient() {
 		s.requests.ended = true // A client that closes only its sending side still gets its replies.
 	case len(b) > 0 && s.phase != closing:
 		isFirst := s.requests.Unread() == 0
-		if isFirst && s.isAtRest(keep.Idle|keep.Listens) {
+		if s.asksNothing(keep.Idle | keep.Listens) {
 			s.busySince = s.pool.Now
 		}
 		s.requests.Push(&s.pool.blocks, b)

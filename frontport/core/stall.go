@@ -18,31 +18,50 @@ func (s *Session) endure(silence time.Duration, isCutOff bool) {
 	s.isStalled = s.isStalled || isCutOff
 	if s.isStalled && s.paused && s.client.HasHungUp() { // The end of its input is behind unread requests.
 		s.exit.finish()
-	} else if limit := s.stallLimit(); s.isStalled && limit != 0 && s.waited(silence) >= limit {
+	} else if s.hasWaitedEnough(silence) {
 		s.replies.held.Clear(&s.pool.blocks)
-		s.exit.abandon(ErrNoPrimary(s.pool.name, limit, errUnreachable.Error()))
+		s.exit.abandon(ErrNoPrimary(s.pool.name, silence.Round(time.Second), errSilent.Error()))
 	}
 	s.advance()
 }
 
-// waited returns how much of a silence the client has spent waiting.
+// waited returns how much of a silence the client has spent waiting for a reply.
 func (s *Session) waited(silence time.Duration) time.Duration {
 	return min(silence, s.pool.Now-s.busySince)
 }
 
-// stallLimit returns how long the client may wait, or 0 if there is no limit. Even a request that is held here waits as
-// it would on a TCP connection, since some workers exit when theirs is closed.
-func (s *Session) stallLimit() time.Duration {
-	t := &s.pool.Timeouts
-	switch caches := s.frames.Progress.Flags.Has(keep.Caches); {
-	case !caches && s.requests.Unread() == 0 && s.isAtRest(keep.Idle|keep.Listens):
-		return 0
-	case !caches:
-		return t.OutcomeWait
-	case s.isRecoverable():
-		return t.ProtectedWait
+// hasWaitedEnough reports whether to close the client. For one that waits outages out, even a request that is held here
+// waits as it would on a TCP connection, since some workers exit when theirs is closed.
+func (s *Session) hasWaitedEnough(silence time.Duration) bool {
+	t, flags := &s.pool.Timeouts, s.frames.Progress.Flags
+	wait := t.Wait
+	if s.isRecoverable() {
+		wait = t.ProtectedWait
 	}
-	return t.Wait
+	switch {
+	case silence < wait, !s.isStalled && silence < t.BusyFailover:
+		return false
+	case flags.Has(keep.Caches) && s.isStalled: // It must not go without invalidations for longer.
+		return true
+	case s.asksNothing(keep.Idle):
+		return false
+	case !s.waitsOutOutages():
+		return flags.Has(keep.Listens) || s.waited(silence) >= wait
+	}
+	return s.isStalled && !s.asksNothing(keep.Listens) && s.waited(silence) >= t.OutcomeWait
+}
+
+// asksNothing is isAtRest, and no request waits to be sent.
+func (s *Session) asksNothing(flags keep.Flags) bool {
+	return s.requests.Unread() == 0 && s.isAtRest(flags)
+}
+
+// stalledFor returns how much of the wait for the next primary the client has used up on its present one.
+func (s *Session) stalledFor() time.Duration {
+	if !s.isStalled || s.asksNothing(keep.Listens) && s.waitsOutOutages() {
+		return 0
+	}
+	return s.waited(s.carrier.silence())
 }
 
 // dropIfAbandoned ends the session if its client has left requests behind that have not run. It may have timed out, and

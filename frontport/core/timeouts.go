@@ -13,7 +13,7 @@ type Timeouts struct {
 	Wait time.Duration
 	// ProtectedWait replaces Wait for a session that can survive a crash.
 	ProtectedWait time.Duration
-	// OutcomeWait replaces both for a session whose request may have run, or that its server still has.
+	// OutcomeWait replaces both for one of the Waiters, if its request may have run or its server still has the session.
 	OutcomeWait time.Duration
 	// Retry is the longest pause between two attempts to reach the primary for a waiting client.
 	Retry time.Duration

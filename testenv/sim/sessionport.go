@@ -120,6 +120,7 @@ func (p *frontPort) DoubtSupport() { panic("BUG: every simulated server keeps se
 
 func (p *frontPort) Separated() { p.k.f.Logf("a front port separates its sessions") }
 
+func (p *frontPort) IsOwnAddress(netip.Addr) bool     { return false }
 func (p *frontPort) TakesLinks() bool                 { return true }
 func (p *frontPort) NextLinkNumber() uint32           { return 0 }
 func (p *frontPort) Count(m core.Metric, delta int64) { p.metrics[m] += delta }

@@ -112,6 +112,10 @@ func Sentinel() manual.Page {
 // option would be visible to every user.
 const FrontPassword = "VALKEY_FRONT_SENTINEL_AUTH"
 
+// FrontWaiters names the environment variable with the default of --wait-out-outages. Unlike a new option, it costs a
+// reload no client, and an earlier release ignores it.
+const FrontWaiters = "VALKEY_FRONT_WAIT_OUT_OUTAGES"
+
 func frontOptions() manual.Section {
 	option := func(name, value, text string) manual.Term {
 		return manual.Term{Names: []string{name}, Value: value, Text: text}
@@ -128,6 +132,9 @@ func frontOptions() manual.Section {
 		option("--wait-milliseconds", "<ms>", "How long a client waits for a primary before it gets an error (5000). "+
 			"By default it follows the sentinels' recover-within-milliseconds, if they have one. "+
 			"In strict mode a kept session by default outlasts down-after-milliseconds."),
+		option("--wait-out-outages", "<who>", "Which clients keep waiting beyond that time while the front port has no "+
+			"way to a primary: local, all or none (local). The others are closed, so that they can try another front "+
+			"port. "+FrontWaiters+" sets the default."),
 		option("--maxclients", "<n>", "Maximum number of clients, waiting ones included (10000)."),
 		option("--io-threads", "<n>", "Number of threads that forward, also for kept sessions (1)."),
 		option("--keep-sessions", "", "Carry the clients' sessions to the next primary, instead of closing them."),

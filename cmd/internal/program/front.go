@@ -24,6 +24,7 @@ import (
 	"valkey/frontend/shell"
 	"valkey/frontend/web"
 	"valkey/frontport"
+	"valkey/frontport/core"
 	"valkey/frontport/reload"
 	"valkey/internal/hosts"
 	"valkey/internal/vfs"
@@ -50,6 +51,7 @@ func wantsFront(args []string) bool {
 // frontArgs are the front port's options as given on the command line. pages.Sentinel explains them.
 type frontArgs struct {
 	sentinels, name, bind, user  string
+	waiters                      string
 	port, waitMs, drainMs        int
 	maxClients, threads          int
 	tls, keepSessions, waitIsSet bool
@@ -72,6 +74,7 @@ func (a *frontArgs) flags() []cli.Flag {
 			a.waitIsSet = true
 			return nil
 		}},
+		&cli.StringFlag{Name: "wait-out-outages", Destination: &a.waiters},
 		&cli.IntFlag{Name: "maxclients", Value: 10000, Destination: &a.maxClients},
 		&cli.IntFlag{Name: "io-threads", Value: 1, Destination: &a.threads},
 		&cli.StringFlag{Name: "sentinel-user", Destination: &a.user},
@@ -111,6 +114,9 @@ func (a *frontArgs) parse(args []string, password string) (o frontport.Options, 
 		inRange("maxclients", a.maxClients, frontClientsMax),
 		inRange("http-port", cmp.Or(a.httpPort, 1), 65535)); err != nil {
 		return o, err
+	}
+	if o.Waiters, err = core.ParseWaiters(cmp.Or(a.waiters, os.Getenv(pages.FrontWaiters))); err != nil {
+		return o, fmt.Errorf("--wait-out-outages: %w", err)
 	}
 	o.Name = a.name
 	o.User = a.user

@@ -23,6 +23,7 @@ func TestFrontRefusesBadOptions(t *testing.T) {
 		valid + "extra":                   `"extra" is no option`,
 		valid + "--wait 1":                "not defined",
 		valid + "--port 65536":            "--port takes a number from 1 to 65535",
+		valid + "--wait-out-outages yes":  `"yes" is not local, all or none`,
 		valid + "--io-threads 0":          "--io-threads takes",
 		valid + "--drain-milliseconds -1": "--drain-milliseconds takes",
 		valid + "--maxclients -1":         "--maxclients takes",

@@ -19,6 +19,7 @@ from system import Failure, digest, is_running, read, run, take_step
 from tlsfolder import TLSFolder
 
 PASSWORD = "VALKEY_FRONT_SENTINEL_AUTH"
+WAITERS = "VALKEY_FRONT_WAIT_OUT_OUTAGES"
 PORT = "6400"
 TLS_FILES = {"cacert": CA, "cert": CERT, "key": KEY}
 ANSWER_SECONDS = 5
@@ -76,6 +77,10 @@ class Application:
             file.set_option(name, value)
         if self.wanted["tls"] and "tls" not in file.options():
             raise Failure("with valkey_tls, an application's machine needs valkey_front_tls_cert and valkey_front_tls_key")
+        # Clients in containers seem to come from other machines, but have no other front port. As an option, this would
+        # close the clients once.
+        if "bind" in file.options() and not file.get(WAITERS):
+            file.set(WAITERS, "all")
         if "sentinel-user" not in file.options() and not self.password_is_former():
             file.set(PASSWORD, self.password)
         return file
