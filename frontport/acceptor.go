@@ -119,9 +119,8 @@ func (a *acceptor) rest(cause error) {
 func (a *acceptor) welcome(fd int, remote unix.Sockaddr) error {
 	l := a.socket.loop
 	d := l.dispatcher
-	known := l.route.support.Load()
 	address, from, ok := a.identify(fd, remote)
-	if ok && known != nil && known.keeps && d.port.seat() {
+	if ok && l.route.keepsSessions() && d.port.seat() {
 		d.begin(l, &wire{fd: int32(fd)}, address, from, 0)
 		return nil
 	}

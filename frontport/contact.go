@@ -25,7 +25,7 @@ func (f *follower) publishContact() {
 	}
 	// Without a roster, only kept sessions show whether the primary uses TLS.
 	r := f.route.Load()
-	if known := r.support.Load(); c.IsStranded && c.servers == nil && known != nil && known.keeps {
+	if c.IsStranded && c.servers == nil && r.keepsSessions() {
 		c.servers, c.usesTLS = []string{r.primary}, f.options.SessionTLS != nil
 	}
 	if before := f.contact.Swap(c); c.IsStranded && !before.IsStranded {

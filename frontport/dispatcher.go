@@ -76,19 +76,13 @@ func (d *dispatcher) close() {
 	}
 }
 
-// support caches whether a route's primary supports kept sessions.
-type support struct {
-	// keeps is set if the primary supports kept sessions: client connections that survive a change of primary.
-	keeps   bool
-	askedAt time.Time
-}
-
 // admit starts a session for a client, or turns the client away. If the primary does not support kept sessions, it
 // returns false and leaves the connection untouched.
 func (d *dispatcher) admit(client net.Conn) (taken bool) {
 	address, from := addressOf(client.RemoteAddr()), entryOf(client)
 	began := time.Now()
-	err := d.port.reach(d.ctx, client, func(r *route, limit time.Duration) error { return d.probe(r, from, limit) })
+	ask := func(r *route, limit time.Duration) error { return d.awaitSupport(r, from, limit) }
+	err := d.port.reach(d.ctx, client, ask)
 	if errors.Is(err, core.ErrNoSessions) {
 		return false
 	}
@@ -120,28 +114,6 @@ func (d *dispatcher) begin(caller *loop, w *wire, address netip.AddrPort, from c
 		d.port.stats.clients.Add(-1)
 		w.Close()
 	}
-}
-
-// probe returns core.ErrNoSessions if the primary does not support kept sessions, which survive a failover. That must
-// be known before the client's TLS handshake, because the port passes TLS through to such a server undecrypted.
-func (d *dispatcher) probe(r *route, from core.Entry, limit time.Duration) error {
-	known := r.support.Load()
-	if known == nil || !known.keeps && time.Since(known.askedAt) > probeEvery {
-		err := d.askForSessions(r, from, limit)
-		if err != nil && !errors.Is(err, core.ErrNoSessions) {
-			return err
-		}
-		known = &support{keeps: err == nil, askedAt: time.Now()}
-		r.support.Store(known)
-	}
-	if known.keeps {
-		return nil
-	}
-	d.warnOfOlder.Do(func() {
-		d.port.options.Log.Warn().Str("primary", r.primary).
-			Msg("The primary keeps no sessions, as it is Valkey or an earlier release; a failover closes its connections")
-	})
-	return core.ErrNoSessions
 }
 
 // secure terminates the client's TLS, if TLS is configured, and records in e whether the client presented a valid

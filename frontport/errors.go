@@ -1,6 +1,8 @@
 package frontport
 
 import (
+	"errors"
+
 	"valkey/frontend/resp"
 )
 
@@ -13,6 +15,8 @@ const (
 	errLocal      = resp.Error("DENIED The primary is on this front port's loopback interface and would take you for a " +
 		"local client; have the sentinels monitor it by another address")
 )
+
+var errNoAnswer = errors.New("the server does not answer")
 
 func errFailed(cause error) resp.Error {
 	return resp.Error("ERR The front port cannot forward the connection: " + cause.Error())

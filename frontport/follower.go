@@ -35,8 +35,6 @@ type route struct {
 	support atomic.Pointer[support]
 	// refusedLinkAt is when the primary last refused a multiplexed connection as unsupported, or nil if it never has.
 	refusedLinkAt atomic.Pointer[time.Time]
-	// stuckHandshakeAt is when a TLS handshake was last stuck, or nil. Its packets may be too large for the path.
-	stuckHandshakeAt atomic.Pointer[time.Time]
 }
 
 // Sequence numbers of the commands sent to a sentinel: the login, the queries of one round, and a check-in. While a

@@ -207,7 +207,7 @@ func (f *port) admit(ctx context.Context, client net.Conn) {
 	var via *route
 	err := f.reach(ctx, client, func(r *route, limit time.Duration) (err error) {
 		via = r
-		server, err = f.dial(r.ctx, r, core.Dial{From: entryOf(client)}, limit)
+		server, err = f.dial(r.ctx, r, core.Dial{From: entryOf(client)}, min(limit, dialMax))
 		return err
 	})
 	if err == nil {
@@ -230,7 +230,7 @@ func (f *port) reach(ctx context.Context, client net.Conn, connect func(r *route
 		t := f.timeouts() // A client may have come before the first answer of a sentinel.
 		why := r.why
 		if r.primary != "" {
-			err := connect(r, min(dialMax, max(core.DialPause, t.Wait-time.Since(began))))
+			err := connect(r, max(core.DialPause, t.Wait-time.Since(began)))
 			if core.IsFinal(err) {
 				return err
 			}

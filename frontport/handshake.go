@@ -17,18 +17,18 @@ import (
 
 // This file has the code that blocks on a server, which therefore runs on goroutines outside the event loops.
 
-// dialWire connects to the primary of r, and calls greet on the connection unless greet is nil. limit is the timeout of
-// the TCP dial alone. ctx must end with r at the latest.
+// dialWire connects to the primary of r, and calls greet on the connection unless greet is nil. ctx must end with r at
+// the latest.
 func (d *dispatcher) dialWire(
-	ctx context.Context, r *route, how core.Dial, limit time.Duration, greet func(io.ReadWriter) error,
+	ctx context.Context, r *route, how core.Dial, greet func(io.ReadWriter) error,
 ) (*wire, error) {
-	plain, err := d.port.dial(ctx, r, how, limit)
+	plain, err := d.port.dial(ctx, r, how, dialMax)
 	if err != nil {
 		return nil, err
 	}
 	defer plain.Close()
 	spare := context.AfterFunc(ctx, func() { _ = plain.Close() }) // Closing interrupts a blocked read or write.
-	conn, err := d.introduce(plain, r, d.certificates.toServer(how.From.Certified), greet)
+	conn, err := d.introduce(plain, d.certificates.toServer(how.From.Certified), greet)
 	switch {
 	case !spare():
 		return nil, ctx.Err()
@@ -38,13 +38,9 @@ func (d *dispatcher) dialWire(
 	return newWire(conn)
 }
 
-func (d *dispatcher) introduce(
-	conn net.Conn, r *route, config *tls.Config, greet func(io.ReadWriter) error,
-) (net.Conn, error) {
+func (d *dispatcher) introduce(conn net.Conn, config *tls.Config, greet func(io.ReadWriter) error) (net.Conn, error) {
 	err := conn.SetDeadline(time.Now().Add(d.port.timeouts().Wait))
 	if err == nil && config != nil {
-		stuck := time.AfterFunc(handshakeStuckAfter, func() { r.stuckHandshakeAt.Store(new(time.Now())) })
-		defer stuck.Stop()
 		t := secured(conn, tls.Client, config)
 		conn, err = t, t.Handshake()
 	}
@@ -57,11 +53,11 @@ func (d *dispatcher) introduce(
 // dialLink opens a link: one connection that carries many clients. If the server does not support links, dialLink
 // records that in r and returns core.ErrNoLinks.
 func (d *dispatcher) dialLink(
-	ctx context.Context, r *route, how core.Dial, limit time.Duration,
+	ctx context.Context, r *route, how core.Dial,
 ) (w *wire, level keep.LinkLevel, err error) {
 	number := fmt.Sprint(how.Number | keep.AsksForMigration)
 	greeting := resp.AppendCommand(nil, keep.Command, keep.Version, keep.Link, number)
-	w, err = d.dialWire(ctx, r, how, limit, func(server io.ReadWriter) error {
+	w, err = d.dialWire(ctx, r, how, func(server io.ReadWriter) error {
 		answer, err := request(server, greeting)
 		if err != nil {
 			return err
@@ -84,27 +80,7 @@ func (d *dispatcher) dialLink(
 // route's primary.
 func (r *route) takesLinks() bool {
 	at := r.refusedLinkAt.Load()
-	return at == nil || time.Since(*at) > probeEvery
-}
-
-// askForSessions uses a throwaway connection to find out whether the primary of r supports kept sessions (client
-// connections that survive a failover). It returns nil if so, and core.ErrNoSessions if not.
-func (d *dispatcher) askForSessions(r *route, from core.Entry, limit time.Duration) error {
-	from.Certified = true
-	w, _, err := d.dialLink(r.ctx, r, core.Dial{From: from}, limit)
-	if errors.Is(err, core.ErrNoLinks) {
-		w, err = d.dialWire(r.ctx, r, core.Dial{From: from}, limit, func(server io.ReadWriter) error {
-			answer, err := request(server, resp.AppendCommand(nil, keep.Command, keep.Version, keep.New))
-			if err != nil || answer == keep.OK {
-				return err
-			}
-			return core.RefusalOf(answer)
-		})
-	}
-	if err == nil {
-		w.Close()
-	}
-	return err
+	return at == nil || time.Since(*at) > askSupportEvery
 }
 
 // request sends b and returns the first line of the answer. It may read and discard bytes after that line.

@@ -68,11 +68,8 @@ const (
 
 	// handshakeMax limits a client's TLS handshake.
 	handshakeMax = 10 * time.Second
-	// handshakeStuckAfter is the time after which a TLS handshake with a server has probably lost a packet twice.
-	handshakeStuckAfter = 400 * time.Millisecond
-	// probeEvery is the interval after which a primary that did not support kept sessions, or multiplexed connections, is
-	// asked again.
-	probeEvery = time.Minute
+	// askSupportEvery is how often a primary without kept sessions, or without links, is asked for them.
+	askSupportEvery = time.Minute
 	// renewEvery is the interval between checks of the certificate files for changes.
 	renewEvery = time.Second
 )

@@ -4,7 +4,6 @@ import (
 	"context"
 	"math/rand/v2"
 	"net/netip"
-	"time"
 
 	"valkey/frontport/core"
 	"valkey/protocol/keep"
@@ -31,17 +30,9 @@ func (s *poolShell) NextLinkNumber() uint32 {
 func (s *poolShell) DialLink(k *core.Link, how core.Dial) (cancel func()) {
 	d, via := s.loop.dispatcher, s.loop.route
 	ctx, cancel := context.WithCancel(via.ctx)
-	stuckAt := via.stuckHandshakeAt.Load()
-	wasStuck := how.IsSpare && stuckAt != nil && time.Since(*stuckAt) < handshakeMax
-	how.SmallPackets = how.SmallPackets || wasStuck
 	var level keep.LinkLevel
 	dial := func() (w *wire, err error) {
-		w, level, err = d.dialLink(ctx, via, how, dialMax)
-		if wasStuck && err == nil {
-			d.port.refusals.Warn().Str("primary", via.primary).
-				Msg("A TLS handshake was stuck, and one with small packets has passed. If the primary has not stalled, " +
-					"check the path's MTU")
-		}
+		w, level, err = d.dialLink(ctx, via, how)
 		return w, err
 	}
 	name := rand.Uint64() | 1 // The runtime's generator is ChaCha8, so nobody can predict it.
@@ -51,7 +42,7 @@ func (s *poolShell) DialLink(k *core.Link, how core.Dial) (cancel func()) {
 
 func (s *poolShell) DialOwn(o *core.OwnLink, from core.Entry) {
 	d, via := s.loop.dispatcher, s.loop.route
-	dial := func() (*wire, error) { return d.dialWire(via.ctx, via, core.Dial{From: from}, dialMax, nil) }
+	dial := func() (*wire, error) { return d.dialWire(via.ctx, via, core.Dial{From: from}, nil) }
 	s.connect(o, dial, func(w *wire) {
 		s.loop.ownLinks.add(w, o, via)
 		o.Connected(w)
@@ -104,8 +95,8 @@ func (s *poolShell) Abandoned(client netip.AddrPort, why error) {
 		Msg("A session cannot continue; further ones may not be logged")
 }
 
-func (s *poolShell) Separated() {
-	s.loop.dispatcher.port.options.Log.Warn().Str("primary", s.loop.route.primary).
-		Msg("Links keep failing while small packets pass, so sessions get separate ones. " +
+func (s *poolShell) LosesLargePackets() {
+	s.loop.dispatcher.port.refusals.Warn().Str("primary", s.loop.route.primary).
+		Msg("Links keep failing while small packets pass, so sessions use those. " +
 			"The path probably drops large packets; check its MTU")
 }

@@ -60,7 +60,7 @@ const (
 	silentAfter = 150 * time.Millisecond
 
 	// DialPause is the delay after the first failed attempt to reach the primary. It doubles up to Timeouts.Retry, or
-	// idlePauseMax for an idle session.
+	// idlePauseMax for an idle session. It is also the least time from a failed dial to the next link.
 	DialPause = 20 * time.Millisecond
 	// idlePauseMax caps the retry delay of an idle session that has no server.
 	idlePauseMax = 5 * time.Second
@@ -93,17 +93,14 @@ const (
 	trimAfter = 10 * time.Second
 )
 
-// Limits of the separation of sessions.
+// Limits of the number of links and dials.
 const (
-	// strikesToSeparate is how often in a row a link must fail while small packets pass, each time within strikeMemory.
-	strikesToSeparate = 2
-	strikeMemory      = time.Minute
-	// separationMemory is how long sessions stay apart after the last such failure.
-	separationMemory = 10 * time.Minute
-	// splitMax is over how many links the sessions of a failed one are spread. One that fails again is split again.
-	splitMax = 64
-	// separateLinksMax is the number of a pool's links from which new sessions share one again, since each is pinged.
-	separateLinksMax = 256
-	// backOffMax is how often the patience doubles for a link that keeps failing with its only session.
-	backOffMax = 1
+	// linksPerKeyMax is how many links may carry the sessions of one linkKey. Each has at most one spare or candidate.
+	linksPerKeyMax = 16
+	// formerLinksMax is how often in a row a stream may begin to migrate. Each attempt keeps a link open.
+	formerLinksMax = 8
+	// settleAfter is how long a link must work before it counts as sound.
+	settleAfter = 2 * time.Second
+	// candidateEvery is how often full-sized packets are tried while a link has small ones.
+	candidateEvery = 3 * time.Second
 )

@@ -27,13 +27,14 @@ type Link struct {
 	window     int
 	meter      progressMeter
 	watch      watch
-	strikes    strikes
 	cancelDial func()
 	// usedAt is when data has last arrived.
 	usedAt time.Duration
-	// emigrants counts the streams that are migrating away. While there are any, the link carries nothing, but its end
+	// migrating counts the streams that are migrating away. While there are any, the link carries nothing, but its end
 	// would end them at the server.
-	emigrants int
+	migrating int
+	// candidate is the link with full-sized packets that is being tried as this one's successor, or nil.
+	candidate *Link
 
 	hasSmallPackets bool
 	// isDue is set while the link is in links.due.
@@ -127,7 +128,7 @@ func (k *Link) Serve(readable bool) {
 		k.watch.hear() // Part of a TLS record counts too, though it yields no bytes yet.
 	}
 	k.meter.count(len(piece), k.pool.Now)
-	for len(piece) > 0 && err == nil && k.emigrants == 0 {
+	for len(piece) > 0 && err == nil && k.migrating == 0 {
 		var frame *mux.Frame
 		if frame, piece, err = k.frames.Next(piece); frame != nil {
 			err = k.take(frame)
@@ -170,6 +171,7 @@ func (k *Link) take(f *mux.Frame) error {
 		t.forget()
 		if t.session.phase == greeting {
 			k.retire()
+			k.pool.links.pause()
 		}
 		t.session.serverLost(errRetired)
 	}
@@ -190,7 +192,7 @@ func (k *Link) answerChallenge(f *mux.Frame) {
 // flush writes batches for as long as the socket takes them.
 func (k *Link) flush() {
 	w := k.socket
-	for w != nil && w.Unsent() == 0 && !k.isClosed && k.emigrants == 0 {
+	for w != nil && w.Unsent() == 0 && !k.isClosed && k.migrating == 0 {
 		batch := k.outbox.Next(math.MaxInt32)
 		if len(batch) == 0 {
 			break
@@ -202,7 +204,7 @@ func (k *Link) flush() {
 		}
 	}
 	switch {
-	case len(k.streams) == 0 && k.emigrants == 0 && k.isApart():
+	case len(k.streams) == 0 && k.migrating == 0 && k.isApart():
 		k.close()
 	case w != nil && !k.isClosed:
 		w.Watch(true)
@@ -223,6 +225,9 @@ func (k *Link) Fail(why error) {
 	isMigrating := func(t *stream) bool { return t.account.IsRecalled() }
 	if k.socket == nil && !k.isRetired && slices.ContainsFunc(k.orderedStreams(), isMigrating) {
 		return
+	}
+	if k.socket == nil && !k.watch.isSpare && !k.watch.isFormer {
+		k.pool.links.pause()
 	}
 	k.isRefused = IsFinal(why) || errors.Is(why, ErrNoLinks)
 	k.abort()

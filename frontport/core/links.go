@@ -1,6 +1,8 @@
 package core
 
 import (
+	"time"
+
 	"valkey/protocol/mux"
 )
 
@@ -23,18 +25,19 @@ type links struct {
 	all []*Link
 	// failed has the names of failed links, which the server may still take for alive.
 	failed map[linkKey]uint64
+	// After a failed dial, the links for new sessions wait in postponed until pausedUntil.
+	pausedUntil time.Duration
+	postponed   []*Link
 }
 
 // carry opens a stream to the primary for s.
 func (set *links) carry(s *Session) *stream {
 	key := linkKey{entry: s.entry, number: set.pool.shell.NextLinkNumber()}
-	if set.pool.separation.isOn() && len(set.all) < separateLinksMax {
-		return set.dial(key).openStream(s)
-	}
 	k := set.open[key]
 	if k == nil {
-		k = set.dial(key)
-		set.open[key] = k
+		k = set.add(key)
+		set.open[key], set.postponed = k, append(set.postponed, k)
+		set.dialPostponed()
 	}
 	t := k.openStream(s)
 	if k.isOutOfIDs() {
@@ -43,30 +46,62 @@ func (set *links) carry(s *Session) *stream {
 	return t
 }
 
-func (set *links) dial(key linkKey) *Link {
-	return set.dialAs(Dial{From: key.entry, Number: key.number})
-}
-
-func (set *links) dialAs(how Dial) *Link {
-	how.SmallPackets = how.SmallPackets || set.pool.separation.isOn()
-	key := linkKey{entry: how.From, number: how.Number}
-	k := &Link{pool: set.pool, key: key, streams: map[uint32]*stream{}, window: mux.WindowFor(0)}
+// add returns a new link that has yet to be dialed.
+func (set *links) add(key linkKey) *Link {
+	k := &Link{pool: set.pool, key: key, streams: map[uint32]*stream{}, window: mux.WindowFor(0), cancelDial: func() {}}
 	if len(set.all) == 0 {
 		set.pool.watcher.pingedAt = set.pool.Now // The time without links was no stall.
 	}
 	set.all = append(set.all, k)
-	k.watch = watch{link: k, heardAt: set.pool.Now, isSpare: how.IsSpare}
-	k.hasSmallPackets = how.SmallPackets
+	k.watch = watch{link: k, heardAt: set.pool.Now}
+	return k
+}
+
+func (set *links) dial(how Dial) *Link {
+	k := set.add(linkKey{entry: how.From, number: how.Number})
+	k.watch.isSpare, k.hasSmallPackets = how.IsSpare, how.SmallPackets
 	k.cancelDial = set.pool.shell.DialLink(k, how)
 	return k
 }
 
-// adopt opens a spare link to new sessions, unless another has taken its place or it was made to separate them.
+func (set *links) dialPostponed() {
+	if len(set.postponed) == 0 || set.pool.Now < set.pausedUntil {
+		return
+	}
+	for _, k := range set.postponed {
+		if !k.isClosed && !k.watch.isFormer {
+			k.cancelDial = set.pool.shell.DialLink(k, Dial{From: k.key.entry, Number: k.key.number})
+		}
+	}
+	set.postponed = nil
+}
+
+// pause keeps sessions that retry, each at its own time, from causing a dial each.
+func (set *links) pause() { set.pausedUntil = set.pool.Now + DialPause }
+
+// room returns how many more links may carry the sessions of a key.
+func (set *links) room(key linkKey) int {
+	left := linksPerKeyMax
+	for _, k := range set.all {
+		if k.key == key && !k.isClosed && !k.watch.isSpare && !k.watch.isFormer && !k.watch.isReplaced {
+			left--
+		}
+	}
+	return left
+}
+
+// adopt opens a former spare to new sessions, unless another link has taken that place.
 func (set *links) adopt(spare *Link) {
-	if set.open[spare.key] == nil && !spare.isRetired && !spare.hasSmallPackets {
+	if set.open[spare.key] == nil && !spare.isRetired {
 		set.open[spare.key] = spare
 	}
-	set.queue(spare)
+}
+
+// avoid is setApart if there is room for another link.
+func (set *links) avoid(k *Link) {
+	if set.room(k.key) > 0 {
+		set.setApart(k)
+	}
 }
 
 // setApart stops assigning new sessions to k, which closes once its last stream has ended.

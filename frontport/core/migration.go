@@ -7,9 +7,12 @@ import (
 
 // This file is the front port's part in the migration of streams (package mux).
 
-// replace gives k up for successor, which is connected to the same event loop of the server. The streams migrate, and
-// are spread over at most so many links. A session whose stream cannot migrate has lost its server.
-func (k *Link) replace(successor *Link, ways int) {
+// replace gives k up for successor, which is connected to the same event loop of the server. The streams migrate to
+// that. A session whose stream cannot migrate has lost its server.
+func (k *Link) replace(successor *Link) { k.spread(successor, 0) }
+
+// spread is replace, but divides the streams among successor and up to so many more links like it.
+func (k *Link) spread(successor *Link, more int) {
 	var migrants []*stream
 	var accounts []*mux.Stream
 	for _, t := range k.orderedStreams() {
@@ -24,10 +27,10 @@ func (k *Link) replace(successor *Link, ways int) {
 		return
 	}
 	k.outbox.Recall(accounts)
-	k.emigrants, k.watch.isReplaced = len(migrants), true
+	k.migrating, k.watch.isReplaced = len(migrants), true
 	targets := []*Link{successor}
-	for len(targets) < min(ways, len(migrants)) {
-		targets = append(targets, k.pool.links.dial(k.key))
+	for len(targets) < min(1+more, len(migrants)) {
+		targets = append(targets, k.pool.links.dial(Dial{From: k.key.entry, Number: k.key.number, SmallPackets: true}))
 	}
 	for i, t := range migrants {
 		t.migrate(targets[i%len(targets)])
@@ -42,7 +45,7 @@ func (k *Link) replace(successor *Link, ways int) {
 // repeated.
 func (t *stream) mayMigrate() bool {
 	s := t.session
-	isAllowed := t.link.level >= keep.Migration || t.account.IsRecalled()
+	isAllowed := (t.link.level >= keep.Migration || t.account.IsRecalled()) && len(t.formerLinks) < formerLinksMax
 	return isAllowed && s.phase == live && !s.requests.endIsSent && !s.clientHasLeft()
 }
 
@@ -73,8 +76,8 @@ func (t *stream) resume(f *mux.Frame) {
 // releaseFormerLinks ends each of them, at both ends, unless the server may still have another migrating stream there.
 func (t *stream) releaseFormerLinks() {
 	for _, k := range t.formerLinks {
-		k.emigrants--
-		if k.emigrants == 0 {
+		k.migrating--
+		if k.migrating == 0 {
 			k.Fail(errReplaced)
 			t.link.dropPredecessor()
 		}

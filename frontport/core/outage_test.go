@@ -212,13 +212,25 @@ func TestQuietServerWithoutPingsIsLeftAlone(t *testing.T) {
 	}
 }
 
+func TestRefusedDialsDoNotGrowWithTheClients(t *testing.T) {
+	r := newRig(t)
+	for range 1000 {
+		r.link.Fail(errors.New("connection refused"))
+		r.Admit(new(socket), netip.AddrPort{}, Entry{}, 0)
+		r.pass(time.Millisecond)
+	}
+	if most := int(time.Second/DialPause) + 1; r.dials > most || r.dials < most/2 {
+		t.Errorf("%d dials in a second", r.dials)
+	}
+}
+
 func TestFailedDialCostsNoMigratingSession(t *testing.T) {
 	r := liveRig(t, progressFrame(keep.Idle))
 	r.request("a")
 	first := r.link
-	next := r.links.dial(first.key)
+	next := r.links.dial(Dial{})
 	next.level = keep.Migration
-	first.replace(next, 1)
+	first.replace(next)
 	next.Fail(errors.New("i/o timeout"))
 	r.pass(r.Timeouts.Link)
 	r.connect()

@@ -25,11 +25,10 @@ type Pool struct {
 	noPrimary error
 
 	// sessions lists those whose client's socket is open, each at its index.
-	sessions   []*Session
-	links      links
-	watcher    watcher
-	mover      mover
-	separation separation
+	sessions []*Session
+	links    links
+	watcher  watcher
+	mover    mover
 
 	// timed lists the sessions that have a pending deadline; see Session.tick.
 	timed   []*Session
@@ -53,7 +52,6 @@ func NewPool(shell Shell, name string) *Pool {
 	p := &Pool{shell: shell, name: name}
 	p.links = links{pool: p, open: map[linkKey]*Link{}, failed: map[linkKey]uint64{}}
 	p.watcher.pool, p.mover.pool = p, p
-	p.separation.pool = p
 	return p
 }
 
@@ -86,7 +84,7 @@ func (p *Pool) Reroute(noPrimary error) {
 		k.retire()
 	}
 	clear(p.links.failed)
-	p.separation.until = 0
+	p.links.pausedUntil = 0
 	p.watcher.lookAt = p.Now
 	for _, s := range slices.Clone(p.sessions) {
 		if s.phase != closed {
@@ -113,6 +111,7 @@ func (p *Pool) Drain(over, grace time.Duration, random *rand.Rand) {
 
 // EndTurn enforces the deadlines that have passed, and writes to each link once.
 func (p *Pool) EndTurn() {
+	p.links.dialPostponed()
 	p.watcher.run()
 	p.sweep()
 	p.mover.advance()
@@ -122,6 +121,9 @@ func (p *Pool) EndTurn() {
 // Patience returns how long the next turn can wait, if no socket becomes ready.
 func (p *Pool) Patience() time.Duration {
 	due := p.watcher.due()
+	if len(p.links.postponed) > 0 {
+		due = min(due, p.links.pausedUntil)
+	}
 	if len(p.timed) > 0 {
 		due = min(due, p.sweepAt)
 	}

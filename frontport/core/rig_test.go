@@ -55,6 +55,7 @@ type rig struct {
 	level      keep.LinkLevel
 
 	metrics   [MetricCount]int64
+	dials     int
 	abandoned error
 	buffer    []byte
 }
@@ -62,7 +63,7 @@ type rig struct {
 func (r *rig) TakesLinks() bool                           { return !r.lacksLinks }
 func (r *rig) NextLinkNumber() uint32                     { return 0 }
 func (r *rig) DialOwn(o *OwnLink, _ Entry)                { r.own = o }
-func (r *rig) Separated()                                 {}
+func (r *rig) LosesLargePackets()                         {}
 func (r *rig) IsOwnAddress(netip.Addr) bool               { return false }
 func (r *rig) DoubtSupport()                              {}
 func (r *rig) Count(m Metric, delta int64)                { r.metrics[m] += delta }
@@ -70,6 +71,7 @@ func (r *rig) Refusal(_ netip.AddrPort, why error) []byte { return []byte(why.Er
 func (r *rig) Abandoned(_ netip.AddrPort, why error)      { r.abandoned = why }
 
 func (r *rig) DialLink(k *Link, _ Dial) func() {
+	r.dials++
 	r.link = k
 	return func() {}
 }

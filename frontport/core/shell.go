@@ -26,15 +26,15 @@ type Shell interface {
 	Refusal(client netip.AddrPort, why error) []byte
 	// Abandoned records why a session cannot continue.
 	Abandoned(client netip.AddrPort, why error)
-	// Separated records that sessions stop sharing links, because those keep failing while small packets pass.
-	Separated()
+	// LosesLargePackets records that a link with small packets works, while one with full-sized packets does not.
+	LosesLargePackets()
 }
 
 // Dial describes a link that is to be made.
 type Dial struct {
 	From   Entry
 	Number uint32
-	// IsSpare is set if the link is to replace a silent one.
+	// IsSpare is set if the link is to replace another, and has no session yet.
 	IsSpare bool
 	// SmallPackets asks for packets, in both directions, that pass any tunnel.
 	SmallPackets bool

@@ -74,7 +74,13 @@ func (t *stream) forget() {
 	t.link.pool.links.queue(t.link)
 }
 
-func (t *stream) distrust()               { t.link.retire() }
+// distrust leaves a link with pings to its watch.
+func (t *stream) distrust() {
+	if k := t.link; k.watch.name == 0 {
+		k.pool.links.avoid(k)
+	}
+}
+
 func (t *stream) progress() progressMeter { return t.link.meter }
 func (t *stream) window() int             { return t.link.window }
 func (t *stream) silence() time.Duration  { return t.link.watch.silence() }

@@ -21,6 +21,11 @@ type watch struct {
 	// unheard is how long the server had received nothing, according to its last pong.
 	unheard     time.Duration
 	firstPongAt time.Duration
+	pongs       int
+	// pads is set if the first ping is to be padded.
+	pads bool
+	// servesSince is when the link was connected, or when it has stopped being a spare.
+	servesSince time.Duration
 	// lostAt is since when TCP has had no acknowledgement. It is 0 until that has lasted for outageMin.
 	lostAt time.Duration
 
@@ -41,7 +46,7 @@ type watch struct {
 }
 
 func (w *watch) connected(name uint64) {
-	w.heardAt = w.link.pool.Now
+	w.heardAt, w.servesSince = w.link.pool.Now, w.link.pool.Now
 	if w.link.level >= keep.Pings {
 		w.name = name
 	} else {
@@ -61,7 +66,12 @@ func (w *watch) ping() {
 	if k.pool.Now-k.usedAt >= trimAfter {
 		k.outbox.Trim()
 	}
-	k.outbox.Ping(ping)
+	if w.pads {
+		k.outbox.Pad(ping)
+	} else {
+		k.outbox.Ping(ping)
+	}
+	w.pads = false
 	k.pool.links.queue(k)
 }
 
@@ -74,6 +84,7 @@ func (w *watch) hear() {
 
 func (w *watch) takePong(f *mux.Frame) {
 	w.unheard = f.Silence()
+	w.pongs++
 	w.firstPongAt = cmp.Or(w.firstPongAt, w.link.pool.Now)
 }
 
@@ -96,7 +107,14 @@ func (w *watch) isSuspect() bool {
 
 func (w *watch) isUnreachable() bool { return w.lostAt != 0 }
 
-func (w *watch) isHealthy() bool { return w.firstPongAt != 0 && !w.link.isClosed && !w.isSuspect() }
+func (w *watch) isHealthy() bool {
+	return w.firstPongAt != 0 && !w.link.isClosed && !w.isReplaced && !w.isSuspect()
+}
+
+// isSettled reports whether the link has worked for settleAfter before any present silence.
+func (w *watch) isSettled() bool {
+	return w.firstPongAt != 0 && w.link.pool.Now-w.silence()-w.servesSince >= settleAfter
+}
 
 // isOver reports whether there is nothing left to watch.
 func (w *watch) isOver() bool {
@@ -128,7 +146,7 @@ func (w *watch) askKernel() {
 		}
 	default:
 		w.lostAt = max(k.pool.Now-silence, 1)
-		k.pool.links.setApart(k)
+		k.pool.links.avoid(k)
 		k.loseStreams(errUnreachable, func(t *stream) bool { return t.session.phase == greeting })
 	}
 }
@@ -155,30 +173,26 @@ func (w *watch) judge() {
 		w.outlivesLink = false
 	case w.spare.socket == nil || w.spare.isClosed:
 	case k.socket == nil || k.isClosed: // No session has anything to lose.
-		w.promoteSpare(1)
+		w.promoteSpare(false)
 	case w.spare.watch.firstPongAt != 0:
 		w.answeredAt = cmp.Or(w.answeredAt, w.spare.watch.firstPongAt)
 		if w.isProvenDead() && !w.awaitsRepetition() {
-			w.giveUp()
+			k.pool.shell.Count(DeadLinks, 1)
+			w.promoteSpare(k.hasSmallPackets && !w.isSettled())
 		}
 	}
 }
 
+// dialSpare asks for small packets, since the path may drop full-sized ones. Those are tried again later, when no
+// session depends on them. Streams that cannot migrate would never return to them, so theirs must fail twice.
 func (w *watch) dialSpare() {
 	if w.spare != nil && w.spare.watch.firstPongAt == 0 {
 		w.answeredAt, w.hasOutage = 0, true
 	}
 	w.discardSpare()
 	k := w.link
-	wouldSeparate := !w.hasOutage && w.strikes()+1 >= strikesToSeparate
-	w.spare = k.pool.links.dialAs(Dial{
-		From: k.key.entry, Number: k.key.number, IsSpare: true, SmallPackets: wouldSeparate,
-	})
-}
-
-// strikes returns how many links in a row had failed while small packets passed, when this one fell silent.
-func (w *watch) strikes() int {
-	return w.link.strikes.before(w.link.pool.Now - w.silence())
+	isSmall := k.level >= keep.Migration || !w.isSettled()
+	w.spare = k.pool.links.dial(Dial{From: k.key.entry, Number: k.key.number, IsSpare: true, SmallPackets: isSmall})
 }
 
 // spareHasFailed reports whether it is time for another spare. Those that get no answer become rarer, since they pile
@@ -195,12 +209,8 @@ func (w *watch) spareHasFailed() bool {
 // isProvenDead reports whether the server has kept answering the spare while the link stayed silent. One answer is not
 // enough: the link's own may be just behind it.
 func (w *watch) isProvenDead() bool {
-	k, t := w.link, &w.link.pool.Timeouts
-	patience := t.Link
-	if len(k.streams) == 1 { // Its own packet may be the cause, which would stop the next link too.
-		patience <<= min(max(w.strikes()-strikesToSeparate, 0), backOffMax)
-	}
-	return w.silence() >= patience && (w.name == 0 || w.spare.watch.heardAt-w.answeredAt >= t.pingPeriod()/2)
+	t := &w.link.pool.Timeouts
+	return w.silence() >= t.Link && (w.name == 0 || w.spare.watch.heardAt-w.answeredAt >= t.pingPeriod()/2)
 }
 
 // awaitsRepetition reports whether a link whose streams cannot migrate is still worth keeping. After an outage, TCP may
@@ -220,30 +230,27 @@ func (w *watch) awaitsRepetition() bool {
 		return false
 	}
 	if w.hasOutage {
-		k.pool.links.setApart(k)
+		k.pool.links.avoid(k)
 		k.loseStreams(errReplaced, func(t *stream) bool { return !needsLink(t) })
 	}
 	return true
 }
 
-func (w *watch) giveUp() {
-	p := w.link.pool
-	p.shell.Count(DeadLinks, 1)
-	if !w.hasOutage && p.separation.strike(w.link) {
-		w.promoteSpare(splitMax)
+// promoteSpare replaces the link with its spare. If small packets have not helped, one session's bytes may be what the
+// path drops, as an intrusion filter does. The link then splits, so that the other sessions get away from that one.
+func (w *watch) promoteSpare(splits bool) {
+	k, spare, set := w.link, w.spare, &w.link.pool.links
+	more := set.room(k.key)
+	w.spare = nil
+	spare.watch.isSpare, spare.watch.servesSince = false, k.pool.Now
+	set.setApart(k)
+	set.queue(spare)
+	if splits && k.level >= keep.Migration {
+		k.spread(spare, more)
 	} else {
-		w.promoteSpare(1)
+		set.adopt(spare)
+		k.replace(spare)
 	}
-}
-
-// promoteSpare replaces the link with so many, of which the spare is the first.
-func (w *watch) promoteSpare(ways int) {
-	k, spare := w.link, w.spare
-	w.spare, spare.watch.isSpare = nil, false
-	spare.strikes = k.strikes
-	k.pool.links.setApart(k)
-	k.pool.links.adopt(spare)
-	k.replace(spare, ways)
 	w.outlivesLink = false
 }
 

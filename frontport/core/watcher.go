@@ -37,7 +37,7 @@ func (r *watcher) run() {
 	}
 	for _, k := range p.links.all {
 		k.watch.judge()
-		p.separation.rejoin(k)
+		p.links.consolidate(k)
 	}
 	p.links.all = slices.DeleteFunc(p.links.all, func(k *Link) bool { return k.watch.isOver() })
 	r.lookAt = p.Now + p.Timeouts.suspicion()

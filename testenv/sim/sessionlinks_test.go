@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"slices"
 	"testing"
 	"time"
 
@@ -42,7 +41,7 @@ func TestDeadLinkIsReplacedInTime(t *testing.T) {
 		for _, isIdle := range []bool{false, true} {
 			for _, lost := range losses {
 				f.kept.resting = isIdle
-				f.Run(time.Minute + f.Between(time.Second, 2*time.Second)) // A quick series would separate the sessions.
+				f.Run(f.Between(5*time.Second, 6*time.Second)) // The session returns to a link with full-sized packets.
 				old := p.flows[0]
 				old.loss = lost
 				isReplaced := func() bool { return old.frontHasClosed && old.serverHasClosed }
@@ -111,23 +110,21 @@ func TestSessionsOutlastALongOutageWithTheDefaultWait(t *testing.T) {
 	}
 }
 
-func TestSeparatedSessionsShareALinkAgain(t *testing.T) {
+func TestSplitSessionsShareALinkAgain(t *testing.T) {
 	f, p := linkedPort(t, 1500*time.Millisecond)
 	p.clients = append(p.clients, p.accept(false), p.accept(true))
-	for _, want := range []int{1, len(p.clients)} {
-		f.Run(time.Second)
-		p.flows[0].loss = loss{up: true}
-		f.Run(time.Second)
-		if len(p.flows) != want {
-			t.Fatalf("%d sessions have %d links, want %d", len(p.clients), len(p.flows), want)
+	f.Run(3 * time.Second)
+	for range 2 {
+		for _, w := range p.flows {
+			w.loss = loss{up: true}
 		}
-		if slices.ContainsFunc(p.flows, func(w *linkFlow) bool { return w.hasSmallPackets != (want > 1) }) {
-			t.Errorf("with %d links, one has the wrong size of packets", want)
-		}
+		f.Run(time.Second)
 	}
-	f.kept.resting = true
+	if len(p.flows) < len(p.clients) {
+		t.Fatalf("%d sessions have %d links", len(p.clients), len(p.flows))
+	}
 	isShared := func() bool { return len(p.flows) == 1 && !p.flows[0].hasSmallPackets }
-	if !f.Until(11*time.Minute, isShared) || p.metrics[core.Moved] > 0 {
+	if !f.Until(10*time.Second, isShared) || p.metrics[core.Moved] > 0 {
 		t.Errorf("%d links remain, and the metrics are %v", len(p.flows), p.metrics)
 	}
 }

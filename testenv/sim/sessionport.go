@@ -118,7 +118,7 @@ func (p *frontPort) DialOwn(*core.OwnLink, core.Entry) {
 }
 func (p *frontPort) DoubtSupport() { panic("BUG: every simulated server keeps sessions") }
 
-func (p *frontPort) Separated() { p.k.f.Logf("a front port separates its sessions") }
+func (p *frontPort) LosesLargePackets() { p.k.f.Logf("a front port keeps to small packets") }
 
 func (p *frontPort) IsOwnAddress(netip.Addr) bool     { return false }
 func (p *frontPort) TakesLinks() bool                 { return true }

@@ -1,0 +1,58 @@
+package core
+
+import (
+	"slices"
+
+	"valkey/protocol/mux"
+)
+
+// This file undoes what failures have done. They leave sessions on several links, and on links with small packets, both
+// of which cost more. So each key's links tend back to a single one with full-sized packets.
+
+// consolidate takes the next step in that direction for k.
+func (set *links) consolidate(k *Link) {
+	w, shared := &k.watch, set.open[k.key]
+	if shared == k && k.hasSmallPackets && w.name != 0 && w.isHealthy() {
+		set.tryFullSize(k)
+		return
+	}
+	k.discardCandidate()
+	switch {
+	case shared == k, w.isSpare, w.isFormer, !w.isHealthy(), !w.isSettled():
+	case k.isRetired && (shared == nil || set.room(k.key) > 0): // The server may refuse its streams on another link.
+	case shared == nil:
+		set.open[k.key] = k
+	case shared.watch.isHealthy() && shared.watch.isSettled() && !shared.isOutOfIDs() && k.mayMigrate():
+		k.replace(shared)
+	}
+}
+
+// tryFullSize looks for a link on which full-sized packets pass in both directions, and opens that to new sessions in
+// place of k. No session is at stake until then.
+func (set *links) tryFullSize(k *Link) {
+	switch c := k.candidate; {
+	case c == nil || c.watch.silence() >= candidateEvery:
+		if c != nil && !c.isClosed {
+			set.pool.shell.LosesLargePackets()
+		}
+		k.discardCandidate()
+		k.candidate = set.dial(Dial{From: k.key.entry, Number: k.key.number, IsSpare: true})
+		k.candidate.watch.pads = true
+	case c.watch.pongs >= mux.PaddingPongs && !c.isClosed && set.room(k.key) > 0:
+		k.candidate, c.watch.isSpare = nil, false
+		set.setApart(k)
+		set.adopt(c)
+	}
+}
+
+func (k *Link) discardCandidate() {
+	if k.candidate != nil {
+		k.candidate.close()
+		k.candidate = nil
+	}
+}
+
+// mayMigrate reports whether no session would be lost if the link were replaced now.
+func (k *Link) mayMigrate() bool {
+	return !slices.ContainsFunc(k.orderedStreams(), func(t *stream) bool { return !t.mayMigrate() })
+}
