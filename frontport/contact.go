@@ -31,6 +31,10 @@ func (f *follower) publishContact() {
 	if before := f.contact.Swap(c); c.IsStranded && !before.IsStranded {
 		f.log.Error().Str("cause", f.tracker.Troubles()).Msg("No sentinel is in reach, so a failover would not be followed")
 	}
+	if learned := f.tracker.GivenUp(); learned != nil {
+		f.log.Warn().Str("learned_group", learned.Group).Strs("learned_servers", learned.Servers).
+			Msg("--sentinels leads to another fleet than the one that was learned earlier; serving the one that it leads to")
+	}
 	f.logMembers(fleet)
 }
 

@@ -160,6 +160,7 @@ func (f *follower) run(ctx context.Context) {
 		case e := <-f.links.Events():
 			if f.links.Take(e) {
 				f.take(e)
+				f.setSources(f.tracker.Addresses())
 			}
 		}
 	}
@@ -177,11 +178,10 @@ func (f *follower) followAccess() {
 		return
 	}
 	f.tracker.Start(next.Sentinels, f.memory.load(file), f.port.now())
-	f.logged = f.tracker.Fleet()
-	f.setSources(f.tracker.Addresses())
+	f.logged = checkin.Fleet{}
 }
 
-// setSources adds and drops sources, so that there is one for each of the addresses.
+// setSources dials and drops sources, so that there is one for each of the addresses.
 func (f *follower) setSources(addresses []Address) {
 	f.sources = slices.DeleteFunc(f.sources, func(s *source) bool {
 		if slices.Contains(addresses, s.Address) {
@@ -193,7 +193,9 @@ func (f *follower) setSources(addresses []Address) {
 	for _, a := range addresses {
 		if !slices.ContainsFunc(f.sources, func(s *source) bool { return s.Address == a }) {
 			f.numbered++
-			f.sources = append(f.sources, &source{Address: a, number: f.numbered})
+			s := &source{Address: a, number: f.numbered}
+			f.sources = append(f.sources, s)
+			f.dial(s, link.Commands)
 		}
 	}
 }
@@ -201,7 +203,6 @@ func (f *follower) setSources(addresses []Address) {
 // tend dials missing connections, drops sentinels that do not answer, and polls the others.
 func (f *follower) tend() {
 	f.followAccess()
-	f.tracker.ReachesServer = f.port.scout.reachesAny.Load()
 	f.tracker.Tick(f.port.now())
 	f.setSources(f.tracker.Addresses())
 	for _, s := range f.sources {

@@ -30,8 +30,6 @@ type scout struct {
 	refused int64
 	// lost lists the servers that are not reached. Any goroutine may read it.
 	lost atomic.Pointer[[]string]
-	// reachesAny is set if the last visit to some server has succeeded.
-	reachesAny atomic.Bool
 }
 
 // path is what is known of the way to one server.
@@ -81,9 +79,6 @@ func (s *scout) look(ctx context.Context, c *contact) {
 		}
 	}
 	visits.Wait()
-	s.reachesAny.Store(slices.ContainsFunc(c.servers, func(address string) bool {
-		return s.paths[address].failures == 0 && !s.paths[address].visitedAt.IsZero()
-	}))
 	isCutOff := s.port.stats.pools[core.CutOffLinks].Load() > 0
 	s.lost.Store(new(slices.DeleteFunc(slices.Clone(c.servers), func(address string) bool {
 		return s.paths[address].failures < lostAfterVisits && (address != primary || !isCutOff)

@@ -31,7 +31,7 @@ func TestScoutFindsLostServersAndSparesTheOthers(t *testing.T) {
 	c.IsStranded = true
 	s.look(t.Context(), c)
 	s.look(t.Context(), c)
-	if lost := s.lostServers(); !slices.Equal(lost, c.servers[1:]) || !s.reachesAny.Load() {
+	if lost := s.lostServers(); !slices.Equal(lost, c.servers[1:]) {
 		t.Errorf("%v are lost", lost)
 	}
 	if len(words) != 2 || <-words != 1 || <-words != 3 {

@@ -24,8 +24,6 @@ type group struct {
 	isPastStart bool
 	// ledAt is when a current member last answered.
 	ledAt time.Duration
-	// reachesServer is set while one of fleet.Servers takes connections.
-	reachesServer bool
 }
 
 func (g *group) isSeed(s *source) bool { return slices.Contains(g.seeds, s.Address) }
@@ -35,15 +33,11 @@ func (g *group) isMember(s *source) bool {
 	return g.fleet.Has(s.roster.Self) || s.roster.IsCurrent && s.roster.Group == g.fleet.Group
 }
 
-// belongs reports whether s watches this fleet, in the group or beside it. The servers in a file may lack the present
-// primary, so until a member has answered, any of them counts.
+// belongs reports whether s watches this fleet, in the group or beside it.
 func (g *group) belongs(s *source) bool {
-	if !s.wasHeard() {
-		return false
-	}
-	isOurs := func(server string) bool { return server == g.primary || slices.Contains(g.fleet.Servers, server) }
-	return g.isMember(s) || isOurs(s.view.primary) || g.ledAt == 0 && slices.ContainsFunc(s.roster.Servers, isOurs) ||
-		g.former != "" && s.roster.Group == g.former
+	namesOurServer := s.view.primary == g.primary || slices.Contains(g.fleet.Servers, s.view.primary)
+	isOfFormerGroup := g.former != "" && s.roster.Group == g.former
+	return s.wasHeard() && (g.isMember(s) || namesOurServer || isOfFormerGroup)
 }
 
 // believes reports whether the view of s counts.
@@ -127,7 +121,9 @@ func (g *group) elect(sources []*source) {
 			continue
 		}
 		candidate := group{fleet: s.roster.Fleet}
-		supports := func(o *source) bool { return candidate.belongs(o) || s.roster.Lists(o.String()) }
+		supports := func(o *source) bool {
+			return candidate.isMember(o) || o.sharesServer(&candidate.fleet) || s.roster.Lists(o.String())
+		}
 		opposes := func(o *source) bool { return o.wasHeard() && !o.hasLeft && !supports(o) }
 		if count(sources, supports) > count(sources, opposes) {
 			g.adopt(s)
@@ -169,8 +165,6 @@ func (g *group) isSuccessor(s *source, sources []*source, now time.Duration) boo
 		return false
 	case s.roster.IsCurrent && g.belongs(s):
 		return true
-	case g.ledAt == 0 && g.reachesServer && len(s.roster.Servers) > 0: // The fleet in the file still exists.
-		return false
 	case slices.ContainsFunc(sources, func(o *source) bool { return o.answers() && g.isMember(o) }):
 		return false
 	}

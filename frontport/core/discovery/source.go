@@ -1,6 +1,7 @@
 package discovery
 
 import (
+	"slices"
 	"time"
 
 	"valkey/protocol/checkin"
@@ -36,6 +37,11 @@ func (s *source) agreesWith(other *source) bool {
 
 func (s *source) leadsTo(m checkin.Member) bool {
 	return s.roster.Self == m.ID || s.roster.Self == "" && s.String() == m.Address
+}
+
+func (s *source) sharesServer(fleet *checkin.Fleet) bool {
+	isOfFleet := func(server string) bool { return slices.Contains(fleet.Servers, server) }
+	return isOfFleet(s.view.primary) || slices.ContainsFunc(s.roster.Servers, isOfFleet)
 }
 
 func count(sources []*source, matches func(*source) bool) (n int) {

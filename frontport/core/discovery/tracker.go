@@ -12,14 +12,18 @@ import (
 // Tracker follows one fleet. Its shell asks the sentinels at Addresses, reports each outcome with Hear, Confirm or
 // Lose, calls Tick a few times a second, and forwards clients to Primary.
 type Tracker struct {
-	// ReachesServer is set by the shell while one of the fleet's servers takes connections.
-	ReachesServer bool
-
 	group   group
 	sources []*source
 	primary string
 	// reachedAt is when a sentinel was last in reach, or the start.
 	reachedAt time.Duration
+
+	// learned is the fleet of an earlier process. It is nil once it has been given up, or this start has led to a primary.
+	// usesMemory is set once the group is that fleet.
+	learned    *checkin.Fleet
+	usesMemory bool
+	// givenUp is the next result of GivenUp.
+	givenUp *checkin.Fleet
 }
 
 // Answer is what a sentinel says about the primary.
@@ -32,9 +36,14 @@ type Answer struct {
 }
 
 // Start begins with a list of seeds, and with what Memory has returned for that list in an earlier process, if
-// anything. A later call keeps the answers of the sentinels that are still asked, and the primary until they name another.
+// anything. A later call keeps the answers of the sentinels that are still asked, and the primary until they name
+// another.
 func (t *Tracker) Start(seeds []Address, learned checkin.Fleet, now time.Duration) {
-	t.group = group{seeds: seeds, fleet: learned, beganAt: now}
+	t.group = group{seeds: seeds, beganAt: now}
+	t.learned, t.usesMemory = nil, false
+	if len(learned.Members) > 0 {
+		t.learned = &learned
+	}
 	t.reachedAt = cmp.Or(t.reachedAt, now)
 	for _, s := range t.sources {
 		s.hasLeft = false
@@ -42,7 +51,8 @@ func (t *Tracker) Start(seeds []Address, learned checkin.Fleet, now time.Duratio
 	t.updateSources()
 }
 
-// Addresses returns where to ask now. It changes only with Start and Tick.
+// Addresses returns where to ask now. Any other call may change that, and a new address is to be asked at once. An
+// outcome elsewhere is ignored.
 func (t *Tracker) Addresses() (all []Address) {
 	for _, s := range t.sources {
 		if !s.isShunned {
@@ -144,14 +154,25 @@ func (t *Tracker) reached() int {
 	return count(t.sources, func(s *source) bool { return s.answers() && t.group.believes(s) })
 }
 
+// source returns a throwaway for an address that is no longer asked.
 func (t *Tracker) source(at Address) *source {
-	return t.sources[slices.IndexFunc(t.sources, func(s *source) bool { return s.Address == at })]
+	if i := slices.IndexFunc(t.sources, func(s *source) bool { return s.Address == at }); i >= 0 {
+		return t.sources[i]
+	}
+	return &source{hasLeft: true}
 }
 
 func (t *Tracker) review(now time.Duration) {
-	t.group.reachesServer = t.ReachesServer
+	if t.learned != nil {
+		t.weighMemory(now)
+	}
+	if t.learned != nil && !t.usesMemory {
+		return
+	}
 	t.group.review(t.sources, now)
-	t.primary = cmp.Or(choose(t.group.views(t.sources), t.primary, now), t.primary)
+	if primary := choose(t.group.views(t.sources), t.primary, now); primary != "" {
+		t.primary, t.learned = primary, nil
+	}
 	if t.reached() > 0 {
 		t.reachedAt = now
 	}

@@ -69,8 +69,8 @@ func (w *world) follows(want string) {
 	before := w.Primary()
 	for range 60 {
 		w.Tick(w.now)
-		for _, at := range w.Addresses() {
-			w.ask(at)
+		for i := 0; i < len(w.Addresses()); i++ {
+			w.ask(w.Addresses()[i])
 			if got := w.Primary(); got != before && got != want {
 				w.t.Fatalf("the front port goes from %q to %q, want %q", before, got, want)
 			}
@@ -122,7 +122,6 @@ func TestStrangersAtFormerAddressesAreNotFollowed(t *testing.T) {
 		w.stop("567")
 		w.follows("a")
 		w.run("g", "567", "b", 2)
-		w.restart()
 		w.follows("b")
 	}
 }
@@ -138,15 +137,62 @@ func TestStrangerAtAMembersAddressIsNotFollowed(t *testing.T) {
 	}
 }
 
-func TestStartGoesByTheSeedsOnlyIfTheLearnedFleetIsGone(t *testing.T) {
+func TestStartServesTheFleetThatTheSeedsLeadTo(t *testing.T) {
+	// A copy of the fleet has the same ids, and Valkey's sentinels have none.
+	for _, id := range []string{"other", "g", ""} {
+		for _, places := range []string{"123", "1"} {
+			w := replaced(t)
+			w.run(id, places, "x", 0)
+			w.restart()
+			w.dials("123")
+			w.follows("x")
+			if fleet := w.GivenUp(); fleet == nil || fleet.Group != "g" || w.GivenUp() != nil {
+				t.Errorf("%q at %s: the fleet that is given up is %v, or is named twice", id, places, fleet)
+			}
+		}
+	}
+}
+
+func TestSlowSeedStillDecides(t *testing.T) {
+	w := replaced(t)
+	w.restart()
+	w.ask(place('1'))
+	w.ask(place('2'))
+	w.now += time.Minute
+	w.Tick(w.now)
+	w.dials("123")
+	w.run("other", "3", "x", 0)
+	w.ask(place('3'))
+	w.follows("x")
+}
+
+func TestLearnedSentinelsHelpIfTheSeedsLeadNowhere(t *testing.T) {
+	w := replaced(t)
+	w.run("g", "567", "b", 2)
+	w.restart()
+	w.follows("b")
+	w.run("other", "123", "x", 99)
+	w.follows("b")
+	if w.GivenUp() != nil {
+		t.Error("the learned fleet counts as given up")
+	}
+}
+
+func TestSeedsDecideUntilThereIsAPrimary(t *testing.T) {
 	w := replaced(t)
 	w.stop("567")
-	w.run("other", "123", "x", 0)
 	w.restart()
-	w.ReachesServer = true
 	w.follows("")
-	w.ReachesServer = false
+	w.run("other", "123", "x", 0)
 	w.follows("x")
+}
+
+func TestRetiredSeedDoesNotHideTheFleetThatItWatches(t *testing.T) {
+	w := replaced(t)
+	w.running[place('1')] = Answer{Primary: "a", Epoch: 1, Roster: checkin.Roster{Self: "g1"}}
+	w.run("g", "567", "b", 2)
+	w.restart()
+	w.follows("b")
 }
 
 func TestFleetThatIsRebuiltInPlaceIsFollowed(t *testing.T) {

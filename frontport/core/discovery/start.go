@@ -1,0 +1,49 @@
+package discovery
+
+import (
+	"slices"
+	"time"
+
+	"valkey/protocol/checkin"
+)
+
+// This file decides what a start makes of the fleet that an earlier process has learned. The options may lead elsewhere
+// by now: a name has been pointed at a new fleet, or the machine is a clone. So the learned sentinels are not even asked
+// until the seeds have had their say.
+
+// weighMemory takes the learned fleet up or gives it up, once the seeds allow that.
+func (t *Tracker) weighMemory(now time.Duration) {
+	g := &t.group
+	answers := func(s *source) bool { return g.isSeed(s) && s.answers() }
+	confirms := func(s *source) bool { return answers(s) && s.watches(t.learned) }
+	agreeing := count(t.sources, confirms)
+	opposing := count(t.sources, answers) - agreeing
+	open := count(t.sources, func(s *source) bool { return g.isSeed(s) && s.isUnasked() })
+	switch {
+	case opposing > agreeing+open:
+		t.givenUp, t.learned = t.learned, nil
+		*g = group{seeds: g.seeds, beganAt: g.beganAt}
+		t.updateSources()
+	case t.usesMemory:
+	case agreeing >= opposing+open, agreeing > opposing && now-g.beganAt >= startMax:
+		t.usesMemory = true
+		*g = group{seeds: g.seeds, fleet: *t.learned, beganAt: now}
+		// A copy of a fleet may have the same ids, so only the seed knows where its members are.
+		if i := slices.IndexFunc(t.sources, func(s *source) bool { return confirms(s) && s.roster.IsCurrent }); i >= 0 {
+			g.adopt(t.sources[i])
+		}
+		t.updateSources()
+	}
+}
+
+// GivenUp returns the learned fleet that the options no longer lead to, once. Otherwise it returns nil.
+func (t *Tracker) GivenUp() (fleet *checkin.Fleet) {
+	fleet, t.givenUp = t.givenUp, nil
+	return fleet
+}
+
+// watches reports whether s has named one of the fleet's servers, and no other group.
+func (s *source) watches(fleet *checkin.Fleet) bool {
+	isOfOtherGroup := s.roster.Group != "" && fleet.Group != "" && s.roster.Group != fleet.Group
+	return !isOfOtherGroup && s.sharesServer(fleet)
+}
