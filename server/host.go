@@ -6,7 +6,10 @@ import (
 	"valkey/frontend/session"
 	"valkey/frontend/shell"
 	"valkey/internal/vfs"
+	"valkey/protocol/outlook"
+	"valkey/server/engine/state"
 	"valkey/server/persist"
+	"valkey/server/strict/barrier"
 )
 
 // host adapts the Server to the interfaces that the engine calls: session.Host, engine.Process, engine.Topology and
@@ -29,7 +32,20 @@ func (h host) Facts() session.Facts {
 	f.ConfigFile = h.s.config.File
 	f.Listeners = shell.Listeners(h.s.config)
 	f.ShutdownMs = h.s.shutdown.UntilMs
+	f.Unavailable = h.unavailable
 	return f
+}
+
+func (h host) unavailable() string {
+	switch e := h.s.engine; {
+	case e.States.Any(state.Replica):
+		return "it is a replica"
+	case e.States.Any(state.Loading):
+		return outlook.LoadingCause
+	case !barrier.Of(&e.Parts).Serves():
+		return "it has no lease from its in-sync replicas"
+	}
+	return ""
 }
 
 // Usage returns the process's resource usage.

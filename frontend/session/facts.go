@@ -29,6 +29,8 @@ type Facts struct {
 	// ShutdownMs is when a shutdown stops waiting for replicas. It is 0 if none is under way.
 	ShutdownMs clock.Instant
 	Listeners  []Listener
+	// Unavailable, unless nil, returns why this server is of no use as a primary now, or "".
+	Unavailable func() string
 }
 
 // Listener is one listening address for INFO's listenerN lines.

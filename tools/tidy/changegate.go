@@ -56,7 +56,7 @@ var stateUsers = map[string][]string{
 		// These run no callback of a module during a load, as in Valkey.
 		"modhost/eventsources.go", "modhost/notifications.go", "modhost/threads.go", "modhost/timers.go",
 		// These report the state.
-		"checks.go", "modhost/state.go",
+		"checks.go", "host.go", "modhost/state.go",
 	},
 	"AsyncLoading": {
 		"engine/engine.go", "persist/loading.go", // These set the state, or react when it changes.
@@ -79,7 +79,7 @@ var stateUsers = map[string][]string{
 		// These refuse a module's deferred writes, which the change gate alone would allow on a writable replica.
 		"modhost/changes.go", "modhost/notifications.go", "modhost/task.go",
 		// These report the state.
-		"engine/clients.go", "modhost/state.go",
+		"engine/clients.go", "host.go", "modhost/state.go",
 	},
 }
 

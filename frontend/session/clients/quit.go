@@ -27,9 +27,18 @@ func quit(c *session.Call) error {
 	case len(c.Argv) > 1 && c.Client.Link != nil &&
 		c.Front.Stranded.Note(c.Argv, c.Client.Link.Remote(), int64(c.Front.Now())):
 		c.Reply.Simple(outlook.StrandedWord)
+	case len(c.Argv) == 2 && string(c.Argv[1]) == outlook.ServingWord:
+		c.Reply.Simple(servingAnswer(c.Front.Host.Facts().Unavailable))
 	default:
 		c.Reply.OK()
 	}
 	c.Client.CloseAfter = true
 	return nil
+}
+
+func servingAnswer(unavailable func() string) string {
+	if unavailable == nil || unavailable() == "" {
+		return "OK"
+	}
+	return outlook.UnavailableWord + " " + unavailable()
 }
