@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"valkey/internal/hosts"
 	"valkey/protocol/checkin"
 )
 
@@ -18,7 +19,9 @@ func (t *Tracker) weighMemory(now time.Duration) {
 	confirms := func(s *source) bool { return answers(s) && s.watches(t.learned) }
 	agreeing := count(t.sources, confirms)
 	opposing := count(t.sources, answers) - agreeing
-	open := count(t.sources, func(s *source) bool { return g.isSeed(s) && s.isUnasked() })
+	// A name's lookup may take longer, so only its failure shows that it leads nowhere.
+	isOverdue := func(s *source) bool { return now-g.beganAt >= succeedAfter && hosts.IsAddress(s.Host) }
+	open := count(t.sources, func(s *source) bool { return g.isSeed(s) && s.isUnasked() && !isOverdue(s) })
 	switch {
 	case opposing > agreeing+open:
 		t.givenUp, t.learned = t.learned, nil

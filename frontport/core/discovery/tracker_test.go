@@ -158,7 +158,7 @@ func TestSlowSeedStillDecides(t *testing.T) {
 	w.restart()
 	w.ask(place('1'))
 	w.ask(place('2'))
-	w.now += time.Minute
+	w.now += succeedAfter - 1
 	w.Tick(w.now)
 	w.dials("123")
 	w.run("other", "3", "x", 0)
