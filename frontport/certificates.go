@@ -25,6 +25,12 @@ type certificates struct {
 
 func (c *certificates) toClient() *tls.Config { return c.serving.Load() }
 
+// hasExpired reports whether that is so of the certificate that clients are shown.
+func (c *certificates) hasExpired() bool {
+	config := c.toClient()
+	return config != nil && time.Now().After(config.Certificates[0].Leaf.NotAfter)
+}
+
 // toServer returns the configuration for dialing a server. It includes the front port's certificate only if the client
 // presented a valid one, so the server still decides whether clients need certificates.
 func (c *certificates) toServer(clientIsCertified bool) *tls.Config {

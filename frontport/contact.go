@@ -6,28 +6,14 @@ import (
 	"time"
 
 	"valkey/frontport/core/discovery"
+	"valkey/frontport/core/paths"
 	"valkey/protocol/checkin"
 )
 
-// contact is how a front port stands with its sentinels. The follower publishes a new one on each tick.
-type contact struct {
-	discovery.Contact
-	// servers are those for the scout to visit.
-	servers []string
-	usesTLS bool
-}
-
-// publishContact replaces f.contact.
+// publishContact replaces f.contact, and tells the prober.
 func (f *follower) publishContact() {
-	c, fleet := &contact{Contact: f.tracker.Contact(f.port.now())}, f.tracker.Fleet()
-	if fleet.Group != "" {
-		c.servers, c.usesTLS = fleet.Servers, fleet.UsesTLS
-	}
-	// Without a roster, only kept sessions show whether the primary uses TLS.
-	r := f.route.Load()
-	if c.IsStranded && c.servers == nil && r.keepsSessions() {
-		c.servers, c.usesTLS = []string{r.primary}, f.options.SessionTLS != nil
-	}
+	c, fleet := new(f.tracker.Contact(f.port.now())), f.tracker.Fleet()
+	f.port.prober.follow(f.scene(c, &fleet))
 	if before := f.contact.Swap(c); c.IsStranded && !before.IsStranded {
 		f.log.Error().Str("cause", f.tracker.Troubles()).Msg("No sentinel is in reach, so a failover would not be followed")
 	}
@@ -36,6 +22,23 @@ func (f *follower) publishContact() {
 			Msg("--sentinels leads to another fleet than the one that was learned earlier; serving the one that it leads to")
 	}
 	f.logMembers(fleet)
+}
+
+func (f *follower) scene(c *discovery.Contact, fleet *checkin.Fleet) paths.Scene {
+	r, config := f.route.Load(), f.tls.Load()
+	s := paths.Scene{
+		Primary: r.primary, IsStranded: c.IsStranded, IsCrowded: c.IsCrowded, LacksMajority: 2*c.Reached <= c.Known,
+	}
+	switch {
+	case fleet.Group != "":
+		s.Servers, s.UsesTLS = fleet.Servers, fleet.UsesTLS
+	case r.keepsSessions(): // Without a roster, only that shows whether the primary uses TLS.
+		s.UsesTLS = f.options.SessionTLS != nil
+	default:
+		return s
+	}
+	s.CanAsk = !s.UsesTLS || config != nil && len(config.Certificates) > 0
+	return s
 }
 
 // logMembers logs a change of the group or its members.
@@ -85,6 +88,6 @@ func (f *follower) checkedIn(s *source, stamp string) {
 func (f *port) describe() checkin.Report {
 	return checkin.Report{
 		ID: f.id, Port: f.number, Clients: uint32(f.stats.clients.Load()), KeepsSessions: f.options.KeepSessions,
-		IsFormer: f.isFormer.Load(), LostServers: f.scout.lostServers(),
+		IsFormer: f.isFormer.Load(), LostServers: f.prober.lostServers(),
 	}
 }

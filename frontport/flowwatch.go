@@ -1,11 +1,9 @@
 package frontport
 
 import (
-	"context"
-	"net"
-	"sync/atomic"
 	"time"
 
+	"valkey/frontport/core/paths"
 	"valkey/internal/sockets"
 )
 
@@ -14,42 +12,25 @@ const (
 	watchEvery = 250 * time.Millisecond
 	// idleRounds is over how many of those rounds the questions about idle connections are spread.
 	idleRounds = 8
-	// lostRepetitions is how often TCP must repeat a packet, while the server takes new connections, before the
-	// connection counts as dead. The last repetition shows that the one before it was lost.
-	lostRepetitions = 2
-	// quickProbeEvery is the pause after an unanswered probe of an idle connection. In an outage it is keepAliveEvery,
-	// since the kernel gives up after a fixed number of probes.
-	quickProbeEvery = time.Second
+	// quickKeepAliveEvery is the pause after an unanswered keepalive. In an outage it is keepAliveEvery, since the kernel
+	// gives up after a fixed number of them.
+	quickKeepAliveEvery = time.Second
 )
 
-// flowWatch finds the connections to the primary that a firewall has forgotten, where no pings can be added to a
-// client's bytes. Its evidence is that TCP repeats a packet in vain while new connections succeed.
+// flowWatch asks the kernel about the connections to the primary that have no pings.
 type flowWatch struct {
 	port      *port
 	watchedAt time.Time
 	round     int32
-	// isProbing is set while a new connection is being tried.
-	isProbing atomic.Bool
-	// answered and unanswered count those attempts.
-	answered, unanswered atomic.Uint32
 }
 
 // flow is what a flowWatch knows about one connection.
 type flow struct {
+	paths.Flow
 	// awaitsAck is set if the connection may have undelivered bytes.
 	awaitsAck bool
-	// isProbedQuickly is set while the kernel uses quickProbeEvery.
-	isProbedQuickly bool
-	// suspicion is nil unless the connection gets no acknowledgements.
-	suspicion *suspicion
-}
-
-// suspicion starts over after each new connection that has failed.
-type suspicion struct {
-	// answered and unanswered are the counts of the watch at the last look.
-	answered, unanswered uint32
-	// repetitions is sockets.Repetitions as of the first new connection that has succeeded.
-	repetitions int
+	// keepsAliveQuickly is set while the kernel uses quickKeepAliveEvery.
+	keepsAliveQuickly bool
 }
 
 // nextRound begins a round if one is due, and returns the time until the following one.
@@ -61,73 +42,40 @@ func (w *flowWatch) nextRound() (hasBegun bool, wait time.Duration) {
 	return true, watchEvery
 }
 
-// look reports whether the connection fd has been silent for Timeouts.Forgotten, and whether it is also forgotten.
-// It must be called in each round, but asks the kernel about a healthy, idle connection only in some.
-func (w *flowWatch) look(fd int32, f *flow, via *route) (isOverdue, isForgotten bool) {
-	if !f.awaitsAck && f.suspicion == nil && fd%idleRounds != w.round {
-		return false, false
+// look returns for how long the connection fd has got no acknowledgement, and whether it is forgotten. It must be called
+// in each round, but asks the kernel about a healthy, idle connection only in some.
+func (w *flowWatch) look(fd int32, f *flow) (silence time.Duration, isForgotten bool) {
+	if !f.awaitsAck && !f.IsSuspect() && fd%idleRounds != w.round {
+		return 0, false
 	}
-	var silence time.Duration
 	silence, f.awaitsAck = sockets.Unacknowledged(fd)
 	if silence == 0 {
-		f.suspicion = nil
-		f.probeQuickly(fd, true)
-		return false, false
+		f.Flow = paths.Flow{}
+	} else {
+		w.port.prober.use(func(t *paths.Table, _ time.Duration) {
+			t.Doubt(watchEvery / 2)
+			isForgotten = f.Judge(t.Tally(), sockets.Repetitions(fd))
+		})
 	}
-	isOverdue = silence >= w.port.timeouts().Forgotten
-	isForgotten = w.isForgotten(fd, f)
-	w.probe(via)
-	return isOverdue, isOverdue && isForgotten
+	f.keepAliveQuickly(fd, !f.IsInOutage())
+	isForgotten = isForgotten && silence >= w.port.timeouts().Forgotten
+	// An idle connection's silence counts from its last packet, which may precede the outage by keepAliveEvery.
+	if !f.awaitsAck && silence < 2*keepAliveEvery {
+		silence = 0
+	}
+	return silence, isForgotten
 }
 
-func (w *flowWatch) isForgotten(fd int32, f *flow) bool {
-	now := suspicion{answered: w.answered.Load(), unanswered: w.unanswered.Load()}
-	switch s := f.suspicion; {
-	case s == nil:
-		f.suspicion = &now
-	case s.unanswered != now.unanswered:
-		f.suspicion = &now
-		f.probeQuickly(fd, false)
-	case s.answered == now.answered:
-	case s.repetitions == 0:
-		s.answered, s.repetitions = now.answered, sockets.Repetitions(fd)
-		f.probeQuickly(fd, true)
-	default:
-		s.answered = now.answered
-		return sockets.Repetitions(fd) >= s.repetitions+lostRepetitions
-	}
-	return false
-}
-
-func (f *flow) probeQuickly(fd int32, isQuick bool) {
-	if isQuick == f.isProbedQuickly {
+func (f *flow) keepAliveQuickly(fd int32, isQuick bool) {
+	if isQuick == f.keepsAliveQuickly {
 		return
 	}
-	f.isProbedQuickly = isQuick
+	f.keepsAliveQuickly = isQuick
 	if isQuick {
-		sockets.SetProbeInterval(fd, quickProbeEvery)
+		sockets.SetProbeInterval(fd, quickKeepAliveEvery)
 	} else {
 		sockets.SetProbeInterval(fd, keepAliveEvery)
 	}
-}
-
-// probe tries a new connection to the primary, on a goroutine that ends within dialMax.
-func (w *flowWatch) probe(via *route) {
-	if w.isProbing.Swap(true) {
-		return
-	}
-	w.port.running.Go(func() {
-		defer w.isProbing.Store(false)
-		ctx, cancel := context.WithTimeout(via.ctx, dialMax)
-		defer cancel()
-		server, err := w.port.follower.byName(net.Dialer{}).Dial(ctx, via.primary)
-		if err != nil {
-			w.unanswered.Add(1)
-			return
-		}
-		_ = server.Close() // Nothing was sent.
-		w.answered.Add(1)
-	})
 }
 
 // dropDead closes the pairs whose server cannot be reached any more. It returns how soon it must be called again.
@@ -151,7 +99,12 @@ func (r *relay) dropDead() time.Duration {
 }
 
 func (r *relay) isDead(server *end) bool {
-	isOverdue, isForgotten := r.watcher.look(server.fd, &server.flow, server.via)
-	// The requests of a client that has given up must not arrive minutes later.
-	return isForgotten || isOverdue && hasHungUp(server.peer.fd)
+	silence, isForgotten := r.watcher.look(server.fd, &server.flow)
+	return isForgotten || r.port.timeouts().EndsRelay(silence, r.port.prober.unavailableFor(), server.peer)
 }
+
+// HasLeft implements core.RelayedClient.
+func (e *end) HasLeft() bool { return hasHungUp(e.fd) }
+
+// WaitsOutOutages implements core.RelayedClient.
+func (e *end) WaitsOutOutages() bool { return e.waits() }

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"valkey/frontport/core"
+	"valkey/frontport/core/paths"
 	"valkey/testenv"
 )
 
@@ -41,17 +42,22 @@ func forEachFlow(t *testing.T, test func(t *testing.T, client, server *net.TCPCo
 	for name, keepsSessions := range map[string]bool{"relayed": false, "own link": true} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			client, server, primary := forwarded(t, keepsSessions)
+			client, server, primary := forwarded(t, keepsSessions, core.LocalWaiters)
 			test(t, client, server, primary)
 		})
 	}
 }
 
 // forwarded returns both ends of a connection through a front port, and the server's listener.
-func forwarded(t *testing.T, keepsSessions bool) (client, server *net.TCPConn, primary *net.TCPListener) {
+func forwarded(
+	t *testing.T, keepsSessions bool, waiters core.Waiters,
+) (client, server *net.TCPConn, primary *net.TCPListener) {
 	t.Helper()
 	l, primary := listen(t), filterableListener(t)
-	start(t, l, primary.Addr().(*net.TCPAddr), func(o *Options) { o.Wait, o.KeepSessions = 2*time.Second, keepsSessions })
+	start(t, l, primary.Addr().(*net.TCPAddr), func(o *Options) {
+		o.Wait, o.KeepSessions = 2*time.Second, keepsSessions
+		o.Waiters = waiters
+	})
 	client = connect(t, l)
 	_, _ = io.WriteString(client, "!")
 	for { // With kept sessions, the front port first finds out what the server supports.
@@ -103,6 +109,20 @@ func TestConnectionOutlastsAnOutage(t *testing.T) {
 	})
 }
 
+func TestClientThatWaitsOutNoOutageIsClosed(t *testing.T) {
+	t.Parallel()
+	for name, keepsSessions := range map[string]bool{"relayed": false, "own link": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			client, server, primary := forwarded(t, keepsSessions, core.NoWaiters)
+			deafen(t, server)
+			deafen(t, primary)
+			_, _ = io.WriteString(client, "request")
+			expectEnd(t, client)
+		})
+	}
+}
+
 func TestForgottenConnectionIsClosed(t *testing.T) {
 	forEachFlow(t, func(t *testing.T, client, server *net.TCPConn, _ *net.TCPListener) {
 		deafen(t, server)
@@ -111,14 +131,14 @@ func TestForgottenConnectionIsClosed(t *testing.T) {
 	})
 }
 
-func TestRelayGivesUpWithItsClient(t *testing.T) {
-	t.Parallel()
-	client, server, primary := forwarded(t, false)
-	deafen(t, server)
-	deafen(t, primary)
-	_, _ = io.WriteString(client, "request")
-	_ = client.CloseWrite()
-	expectEnd(t, client)
+func TestConnectionIsGivenUpWithItsClient(t *testing.T) {
+	forEachFlow(t, func(t *testing.T, client, server *net.TCPConn, primary *net.TCPListener) {
+		deafen(t, server)
+		deafen(t, primary)
+		_, _ = io.WriteString(client, "request")
+		_ = client.CloseWrite()
+		expectEnd(t, client)
+	})
 }
 
 // Quick probes prove a forgotten flow soon, but the kernel would run out of them in a long outage.
@@ -132,24 +152,26 @@ func TestProbesAreQuickExceptInAnOutage(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer unix.Close(int(fd))
-	f := &port{follower: new(follower)}
+	f := &port{follower: new(follower), stats: new(stats), started: time.Now()}
 	f.follower.timeouts.Store(new(core.Timeouts))
-	defer f.running.Wait()
+	f.prober = newProber(t.Context(), f)
+	f.prober.follow(paths.Scene{Primary: primary.Addr().String()})
+	t.Cleanup(f.running.Wait)
 
-	watch, state, via := flowWatch{port: f}, flow{}, &route{ctx: t.Context(), primary: primary.Addr().String()}
+	watch, state := flowWatch{port: f}, flow{}
 	await := func(what string, want time.Duration) {
 		testenv.Eventually(t, patience, what, func() bool {
 			watch.nextRound()
-			watch.look(fd, &state, via)
+			watch.look(fd, &state)
 			seconds, err := unix.GetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_KEEPINTVL)
 			return err == nil && time.Duration(seconds)*time.Second == want
 		})
 	}
-	await("a healthy connection is probed quickly", quickProbeEvery)
+	await("a healthy connection is probed quickly", quickKeepAliveEvery)
 	deafen(t, server)
 	heal := deafen(t, primary)
 	_, _ = io.WriteString(conn, "request")
 	await("the probes slow down in an outage", keepAliveEvery)
 	heal()
-	await("they speed up when new connections work", quickProbeEvery)
+	await("they speed up when new connections work", quickKeepAliveEvery)
 }

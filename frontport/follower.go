@@ -107,7 +107,7 @@ type follower struct {
 
 	tracker discovery.Tracker
 	memory  memory
-	contact atomic.Pointer[contact]
+	contact atomic.Pointer[discovery.Contact]
 	// logged is the group whose members the log has last named.
 	logged checkin.Fleet
 
@@ -131,7 +131,7 @@ func newFollower(ctx context.Context, p *port, moved func(old *route)) *follower
 	o := &p.options
 	f := &follower{options: o, log: o.Log, moved: moved, members: members{}, port: p}
 	f.memory = memory{folders: o.StateFolders, log: o.Log, unwritten: make(chan memo, 1)}
-	f.contact.Store(&contact{Contact: discovery.Contact{Known: len(o.Sentinels)}})
+	f.contact.Store(&discovery.Contact{Known: len(o.Sentinels)})
 	f.names.Warn = func(address string) { f.log.Warn().Str("peer", address).Msg(names.Warning) }
 	f.links = link.New(link.Dialer{Names: &f.names})
 	f.followAccess()
@@ -419,6 +419,7 @@ func (f *follower) publish(ctx context.Context) {
 	f.route.Store(next)
 	if old.ctx != nil {
 		f.moved(old)
+		f.publishContact()
 	}
 	if next.primary != "" {
 		f.log.Warn().Str("primary", next.primary).Msg("Forwarding to a new primary")

@@ -63,7 +63,7 @@ type port struct {
 	// started is the origin of the times that the pure cores get.
 	started  time.Time
 	follower *follower
-	scout    scout
+	prober   *prober
 	relays   []*relay
 	// turn counts relayed clients, to assign them to relays round-robin.
 	turn atomic.Uint64
@@ -94,7 +94,7 @@ func Serve(ctx context.Context, o Options, listeners ...net.Listener) error {
 	for _, l := range listeners {
 		f.number = max(f.number, addressOf(l.Addr()).Port())
 	}
-	f.scout = scout{port: f, paths: map[string]*path{}}
+	f.prober = newProber(ctx, f)
 	f.fitFileLimit()
 	defer func() {
 		for _, r := range f.relays {
@@ -127,7 +127,6 @@ func Serve(ctx context.Context, o Options, listeners ...net.Listener) error {
 	// Each of these goroutines ends with ctx.
 	f.running.Go(func() { f.follower.run(ctx) })
 	f.running.Go(func() { f.follower.memory.run(ctx) })
-	f.running.Go(func() { f.scout.run(ctx) })
 	for _, r := range f.relays {
 		f.running.Go(func() { r.run(ctx) })
 	}
@@ -235,6 +234,7 @@ func (f *port) reach(ctx context.Context, client net.Conn, connect func(r *route
 				return err
 			}
 			why = err.Error()
+			f.prober.doubt()
 		}
 		onSocket(client, widenWindow)
 		select {

@@ -1,11 +1,15 @@
 package frontport
 
 import (
+	"errors"
 	"net/http"
 	"sync/atomic"
+	"syscall"
+	"time"
 
 	"valkey/frontend/web"
 	"valkey/frontport/core"
+	"valkey/frontport/core/paths"
 )
 
 // stats holds the front port's gauges and counters, which /metrics reports.
@@ -23,19 +27,7 @@ type stats struct {
 // addRoutes registers the front port's HTTP endpoints with w.
 func (f *port) addRoutes(w *web.Server) {
 	w.Check("/health", func(web.Request) web.Verdict { return web.Verdict{} })
-	w.Check("/ready", func(web.Request) (v web.Verdict) {
-		if f.stopping.Load() {
-			return web.Failed("the front port is shutting down")
-		}
-		if f.stats.pools[core.CutOffLinks].Load() > 0 {
-			return web.Failed("the link to the primary is silent")
-		}
-		if r := f.follower.route.Load(); r.primary == "" {
-			v = web.Failed("no sentinel has named a primary")
-			v.Detail = r.why
-		}
-		return v
-	})
+	w.Check("/ready", f.ready)
 	// This is no part of /ready: an outage of the sentinels would take every front port out of service.
 	w.Check("/following", func(web.Request) (v web.Verdict) {
 		if f.follower.contact.Load().Reached == 0 {
@@ -47,6 +39,37 @@ func (f *port) addRoutes(w *web.Server) {
 	w.Handle("/", func(web.Request) web.Reply {
 		return web.Text(http.StatusNotFound, "a front port has /health, /ready, /following and /metrics")
 	})
+}
+
+func (f *port) ready(web.Request) (v web.Verdict) {
+	f.prober.refresh()
+	c := paths.Conditions{
+		IsStopping: f.stopping.Load(), IsFull: f.stats.clients.Load() >= int64(f.options.MaxClients),
+		HasExpired: f.dispatcher != nil && f.dispatcher.certificates.hasExpired(),
+		NoPrimary:  f.follower.route.Load().why, HasLink: f.stats.pools[core.ServingLinks].Load() > 0,
+	}
+	f.prober.use(func(t *paths.Table, now time.Duration) {
+		if reason, detail := t.Obstacle(c, f.timeouts(), now); reason != "" {
+			v = web.Failed(reason)
+			v.Detail = detail
+		}
+	})
+	return v
+}
+
+// silentLinks stays above 0 when the last silent link has ended with its clients, for as long as the silence lasts.
+func (f *port) silentLinks() int64 {
+	n := f.stats.pools[core.SilentLinks].Load()
+	if !f.options.KeepSessions || f.stats.pools[core.ServingLinks].Load() > 0 {
+		return n
+	}
+	f.prober.use(func(t *paths.Table, _ time.Duration) {
+		last, _ := t.Failure()
+		if last.Result == paths.Silent || last.Result == paths.Unreachable && !errors.Is(last.Cause, syscall.ECONNREFUSED) {
+			n = max(n, 1)
+		}
+	})
+	return n
 }
 
 func (f *port) metrics(web.Request) web.Reply {
@@ -61,13 +84,13 @@ func (f *port) metrics(web.Request) web.Reply {
 	m.Gauge("front_sentinels_known", "Sentinels of the fleet.", float64(c.Known))
 	m.Gauge("front_sentinels_reached", "Sentinels that name the primary to this front port.", float64(c.Reached))
 	m.Gauge("front_servers_unreached", "Servers that answer the sentinels, but not this front port.",
-		float64(len(f.scout.lostServers())))
+		float64(len(f.prober.lostServers())))
 	m.Gauge("front_clients", "Clients that wait or are forwarded.", value(&s.clients))
 	m.Gauge("front_max_clients", "The limit on clients.", float64(f.options.MaxClients))
 	m.Gauge("front_sessions", "Clients whose sessions are kept.", sum(core.Sessions))
 	m.Gauge("front_detached_sessions", "Kept sessions that wait for a primary.", sum(core.Detached))
 	m.Gauge("front_links", "Connections to servers that kept sessions share.", sum(core.Links))
-	m.Gauge("front_silent_links", "Links on which the primary does not answer.", sum(core.SilentLinks))
+	m.Gauge("front_silent_links", "Links on which the primary does not answer.", float64(f.silentLinks()))
 	m.Counter("front_dead_links_total", "Connections to servers that were given up for their silence.",
 		sum(core.DeadLinks)+value(&s.deadFlows))
 	m.Counter("front_primary_changes_total", "Changes of the primary's address.", value(&s.switches))

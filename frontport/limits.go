@@ -41,18 +41,8 @@ const (
 const (
 	// rewriteAfter is the pause after a failed write of the learned sentinels.
 	rewriteAfter = 10 * time.Second
-
-	// scoutEvery is the least time between two visits to a server, and visitEvery the usual one. A TLS handshake costs
-	// the server far more.
-	scoutEvery        = time.Second
-	visitEvery        = 10 * time.Second
-	visitWithTLSEvery = time.Minute
-	// revisitAfter is the pause between visits, without TLS, to a server that is lost.
-	revisitAfter = 2 * time.Second
-	// visitMax limits a visit's dial, and then its answer. It allows for one lost packet.
-	visitMax = 1500 * time.Millisecond
-	// lostAfterVisits is how many visits in a row must fail before a server counts as lost.
-	lostAfterVisits = 2
+	// refreshMax is how long /ready waits for a probe. Load balancers allow about a second.
+	refreshMax = 300 * time.Millisecond
 )
 
 // Limits of the event loops for kept sessions.

@@ -183,10 +183,10 @@ func (l *loop) serveRereads() {
 	l.rereads = slices.Delete(l.rereads, 0, n)
 }
 
-// followRoute tells the pool of changes to the route, the timeouts and the certificates.
+// followRoute tells the pool of changes to the route, the timeouts, the primary's state and the certificates.
 func (l *loop) followRoute() {
 	port := l.dispatcher.port
-	l.pool.Timeouts = *port.timeouts()
+	l.pool.Timeouts, l.pool.Unavailable = *port.timeouts(), port.prober.unavailableFor()
 	if config := l.dispatcher.certificates.toServer(true); config != l.config {
 		l.config = config
 		l.pool.RetireLinks()

@@ -3,6 +3,8 @@ package frontport
 import (
 	"errors"
 	"time"
+
+	"valkey/frontport/core"
 )
 
 var errForgotten = errors.New("the connection is dead, although the server takes new ones")
@@ -15,13 +17,12 @@ type ownLinks struct {
 }
 
 type ownLink struct {
-	serverLink
+	*core.OwnLink
 	flow
-	via *route
 }
 
-func (o *ownLinks) add(w *wire, k serverLink, via *route) {
-	o.byWire[w] = &ownLink{serverLink: k, via: via}
+func (o *ownLinks) add(w *wire, k *core.OwnLink) {
+	o.byWire[w] = &ownLink{OwnLink: k}
 }
 
 // failForgotten returns how soon it must be called again.
@@ -36,9 +37,11 @@ func (o *ownLinks) failForgotten() time.Duration {
 	for w, k := range o.byWire {
 		if w.dropped {
 			delete(o.byWire, w)
-		} else if _, isForgotten := o.watcher.look(w.fd, &k.flow, k.via); isForgotten {
+		} else if silence, isForgotten := o.watcher.look(w.fd, &k.flow); isForgotten {
 			o.watcher.port.stats.deadFlows.Add(1)
 			k.Fail(errForgotten)
+		} else {
+			k.Endure(silence)
 		}
 	}
 	return wait

@@ -2,6 +2,7 @@ package frontport
 
 import (
 	"context"
+	"errors"
 	"math/rand/v2"
 	"net/netip"
 
@@ -44,7 +45,7 @@ func (s *poolShell) DialOwn(o *core.OwnLink, from core.Entry) {
 	d, via := s.loop.dispatcher, s.loop.route
 	dial := func() (*wire, error) { return d.dialWire(via.ctx, via, core.Dial{From: from}, nil) }
 	s.connect(o, dial, func(w *wire) {
-		s.loop.ownLinks.add(w, o, via)
+		s.loop.ownLinks.add(w, o)
 		o.Connected(w)
 	})
 }
@@ -66,6 +67,9 @@ func (s *poolShell) connect(k serverLink, dial func() (*wire, error), connected 
 		w, err := dial()
 		if err != nil {
 			l.post(d.ctx, func() { k.Fail(err) })
+			if !errors.Is(err, context.Canceled) {
+				d.port.prober.doubt()
+			}
 			return
 		}
 		adopt := func() {

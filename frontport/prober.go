@@ -4,150 +4,188 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
-	"maps"
 	"math/rand/v2"
 	"net"
 	"os"
-	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"valkey/frontend/resp"
 	"valkey/frontport/core"
-	"valkey/protocol/checkin"
+	"valkey/frontport/core/paths"
 	"valkey/protocol/outlook"
 )
 
-// scout finds out which servers the front port reaches, and tells them if it reaches no sentinel. A visit is a new
-// connection with one QUIT, which needs no login and is no error on any server.
-type scout struct {
+// prober makes the probes that a paths.Table orders. Any goroutine may call its methods.
+type prober struct {
 	port *port
-	// paths has an entry for each server, by address.
-	paths map[string]*path
-	// refused is stats.refused at the last look.
-	refused int64
-	// lost lists the servers that are not reached. Any goroutine may read it.
-	lost atomic.Pointer[[]string]
+	// ctx ends when the front port stops.
+	ctx context.Context
+	// unavailableSince is since when the primary has said that it does not serve, or 0. The event loops read it in each
+	// turn.
+	unavailableSince atomic.Int64
+
+	mu    sync.Mutex
+	table paths.Table
+	// recorded is closed and replaced when a probe of the primary ends.
+	recorded chan struct{}
 }
 
-// path is what is known of the way to one server.
-type path struct {
-	visitedAt, dueAt time.Time
-	// failures counts the failed visits in a row.
-	failures int
-	// wasStranded is set if the last visit said so.
-	wasStranded bool
+func newProber(ctx context.Context, f *port) *prober {
+	random := rand.New(rand.NewPCG(rand.Uint64(), 0))
+	return &prober{port: f, table: paths.Table{Random: random}, recorded: make(chan struct{}), ctx: ctx}
 }
 
-// run visits the servers until ctx ends.
-func (s *scout) run(ctx context.Context) {
-	looks := time.NewTicker(scoutEvery)
-	defer looks.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-looks.C:
-			s.look(ctx, s.port.follower.contact.Load())
-		}
+// use calls f with the table and the time, and then begins the probes that are due.
+func (p *prober) use(f func(t *paths.Table, now time.Duration)) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	now := p.port.now()
+	f(&p.table, now)
+	last, since := p.table.Failure()
+	if last.Result != paths.Unavailable {
+		since = 0
 	}
-}
-
-func (s *scout) lostServers() []string {
-	if lost := s.lost.Load(); lost != nil {
-		return *lost
-	}
-	return nil
-}
-
-func (s *scout) look(ctx context.Context, c *contact) {
-	maps.DeleteFunc(s.paths, func(address string, _ *path) bool { return !slices.Contains(c.servers, address) })
-	primary, clientsSuffer := s.port.follower.route.Load().primary, s.clientsSuffer()
-	var visits sync.WaitGroup
-	for _, address := range c.servers {
-		if s.paths[address] == nil {
-			s.paths[address] = new(path)
-		}
-		p := s.paths[address]
-		isDoubted := address == primary && clientsSuffer && p.failures == 0 && time.Since(p.visitedAt) >= visitEvery
-		isDue := !time.Now().Before(p.dueAt) || c.IsStranded && !p.wasStranded
-		// A server may log each failed handshake, so without a certificate it is visited only for a reason.
-		if isDoubted || isDue && (!c.usesTLS || s.hasCertificate() || p.failures > 0) {
-			visits.Go(func() { s.visit(ctx, address, p, c) }) // The goroutine ends within twice visitMax.
-		}
-	}
-	visits.Wait()
-	isCutOff := s.port.stats.pools[core.CutOffLinks].Load() > 0
-	s.lost.Store(new(slices.DeleteFunc(slices.Clone(c.servers), func(address string) bool {
-		return s.paths[address].failures < lostAfterVisits && (address != primary || !isCutOff)
-	})))
-}
-
-// clientsSuffer reports whether a client has been turned away since the last call.
-func (s *scout) clientsSuffer() bool {
-	before := s.refused
-	s.refused = s.port.stats.refused.Load()
-	return s.refused != before
-}
-
-func (s *scout) hasCertificate() bool {
-	config := s.port.follower.tls.Load()
-	return config != nil && len(config.Certificates) > 0
-}
-
-// visit connects to a server, and records the outcome in p.
-func (s *scout) visit(ctx context.Context, address string, p *path, c *contact) {
-	answer, err := s.call(ctx, address, c)
-	pause := visitEvery
-	switch {
-	case answer == "+"+outlook.StrandedWord+"\r\n", err != nil && p.failures+1 < lostAfterVisits:
-		pause = 0
-	case err != nil && !c.usesTLS:
-		pause = revisitAfter
-	case err == nil && c.usesTLS:
-		pause = visitWithTLSEvery
-	}
-	if c.IsCrowded {
-		pause *= checkin.CrowdFactor
-	}
-	p.visitedAt = time.Now()
-	p.dueAt = p.visitedAt.Add(pause - rand.N(pause/4+1)) // Front ports that have started together drift apart.
-	p.wasStranded = c.IsStranded
-	if err == nil {
-		p.failures = 0
+	p.unavailableSince.Store(int64(since))
+	if p.ctx.Err() != nil {
 		return
 	}
-	p.failures++
-	if p.failures == lostAfterVisits && ctx.Err() == nil {
-		s.port.options.Log.Warn().Err(err).Str("server", address).Msg("A server cannot be reached from here")
+	for _, probe := range p.table.Due(now) {
+		p.port.running.Go(func() { p.record(probe, p.try(probe)) }) // The goroutine ends within four paths.ProbeMax.
 	}
 }
 
-// call returns a server's answer. One that accepts the connection and is too busy to answer counts as reached.
-func (s *scout) call(ctx context.Context, address string, c *contact) (answer string, err error) {
-	dialing, stop := context.WithTimeout(ctx, visitMax)
-	defer stop()
-	plain, err := s.port.follower.byName(net.Dialer{}).Dial(dialing, address)
-	if err != nil {
-		return "", err
+// follow is due after each change of the scene, and a few times a second.
+func (p *prober) follow(scene paths.Scene) {
+	p.use(func(t *paths.Table, now time.Duration) {
+		t.Follow(scene, now)
+		if p.port.stats.pools[core.SilentLinks].Load() > 0 {
+			t.Doubt(paths.DoubtEvery)
+		}
+	})
+}
+
+// doubt is due when a dial of the primary has failed.
+func (p *prober) doubt() { p.use(func(t *paths.Table, _ time.Duration) { t.Doubt(paths.DoubtEvery) }) }
+
+func (p *prober) lostServers() (lost []string) {
+	p.use(func(t *paths.Table, now time.Duration) { lost = t.Lost(p.port.timeouts().BusyFailover, now) })
+	return lost
+}
+
+// unavailableFor returns for how long the primary has said that it does not serve.
+func (p *prober) unavailableFor() time.Duration {
+	if since := time.Duration(p.unavailableSince.Load()); since != 0 {
+		return p.port.now() - since
 	}
-	defer context.AfterFunc(ctx, func() { _ = plain.Close() })() // Closing interrupts a blocked read.
-	conn, config := plain, s.port.follower.tls.Load()
-	if c.usesTLS && config != nil {
-		conn = tls.Client(plain, config)
+	return 0
+}
+
+// refresh returns once the outcome for the primary is recent, or after refreshMax.
+func (p *prober) refresh() {
+	var recorded <-chan struct{}
+	p.use(func(t *paths.Table, now time.Duration) {
+		if t.Refresh(now) {
+			recorded = p.recorded
+		}
+	})
+	if recorded != nil {
+		select {
+		case <-recorded:
+		case <-time.After(refreshMax):
+		}
+	}
+}
+
+func (p *prober) record(probe paths.Probe, o paths.Outcome) {
+	isLost := false
+	p.use(func(t *paths.Table, now time.Duration) {
+		isLost = t.Record(probe.Address, o, now)
+		if probe.IsOfPrimary {
+			close(p.recorded)
+			p.recorded = make(chan struct{})
+		}
+	})
+	if isLost && p.ctx.Err() == nil {
+		p.port.options.Log.Warn().Err(o.Cause).Str("server", probe.Address).Msg("A server cannot be reached from here")
+	}
+}
+
+// try makes a probe. A QUIT carries only one message, so a stranded front port connects to the primary twice.
+func (p *prober) try(probe paths.Probe) (o paths.Outcome) {
+	tellsStranded := probe.IsStranded && probe.Asks
+	if probe.IsOfPrimary || !tellsStranded {
+		o = p.ask(probe, "QUIT", outlook.ServingWord)
+	}
+	if tellsStranded && o.Result <= paths.Unavailable {
+		told := p.ask(probe, "QUIT", outlook.StrandedWord, strconv.Itoa(int(p.port.number)))
+		if !probe.IsOfPrimary {
+			o = told
+		}
+		o.IsNoted = told.IsNoted
+	}
+	return o
+}
+
+// unreached wraps the error of a probe's dial.
+type unreached struct{ error }
+
+func (e unreached) Unwrap() error { return e.error }
+
+// call sends a request on a new connection, and returns the first line of the answer.
+func (p *prober) call(probe paths.Probe, words []string) (answer string, err error) {
+	dialing, stop := context.WithTimeout(p.ctx, paths.ProbeMax)
+	defer stop()
+	plain, err := p.port.follower.byName(net.Dialer{}).Dial(dialing, probe.Address)
+	if err != nil {
+		return "", unreached{err}
+	}
+	defer context.AfterFunc(p.ctx, func() { _ = plain.Close() })() // Closing interrupts a blocked read.
+	conn := plain
+	if probe.Asks && probe.UsesTLS {
+		conn = tls.Client(plain, p.port.follower.tls.Load())
 	}
 	defer conn.Close()
-	words := []string{"QUIT"}
-	if c.IsStranded {
-		words = append(words, outlook.StrandedWord, strconv.Itoa(int(s.port.number)))
+	if !probe.Asks {
+		return "", nil
 	}
-	_ = conn.SetDeadline(time.Now().Add(visitMax)) // This fails only if the connection is closed.
-	answer, err = request(conn, resp.AppendCommand(nil, words...))
-	// Where the clients' own TLS passes through, the front port's handshake says nothing about theirs.
-	if errors.Is(err, os.ErrDeadlineExceeded) || c.usesTLS && s.port.options.SessionTLS == nil {
-		return answer, nil
+	_ = conn.SetDeadline(time.Now().Add(paths.ProbeMax)) // This fails only if the connection is closed.
+	return request(conn, resp.AppendCommand(nil, words...))
+}
+
+func (p *prober) ask(probe paths.Probe, words ...string) paths.Outcome {
+	answer, err := p.call(probe, words)
+	_, isUnreached := errors.AsType[unreached](err)
+	cause, isUnavailable := strings.CutPrefix(strings.TrimSpace(answer), "+"+outlook.UnavailableWord+" ")
+	switch {
+	case isUnreached:
+		return paths.Outcome{Result: paths.Unreachable, Cause: err}
+	case errors.Is(err, os.ErrDeadlineExceeded):
+		return paths.Outcome{Result: paths.Silent, Cause: err}
+	case err != nil && probe.UsesTLS && p.port.options.SessionTLS == nil:
+		// Where the clients' own TLS passes through, the front port's handshake says nothing about theirs.
+	case isAboutCertificate(err):
+		return paths.Outcome{Result: paths.Distrusted, Cause: err}
+	case err != nil:
+		return paths.Outcome{Result: paths.Unreachable, Cause: err}
+	case isUnavailable && cause == outlook.LoadingCause:
+		return paths.Outcome{Result: paths.Refusing, Cause: errors.New(cause)}
+	case isUnavailable:
+		return paths.Outcome{Result: paths.Unavailable, Cause: errors.New(cause)}
+	case strings.HasPrefix(answer, "-"):
+		if refusal := core.RefusalOf(answer); !errors.Is(refusal, core.ErrNoSessions) { // QUIT may have been renamed.
+			return paths.Outcome{Result: paths.Refusing, Cause: refusal}
+		}
 	}
-	return answer, err
+	return paths.Outcome{Result: paths.Serving, IsNoted: answer == "+"+outlook.StrandedWord+"\r\n"}
+}
+
+// isAboutCertificate reports whether this end has refused the other's certificate, or has got a TLS alert.
+func isAboutCertificate(err error) bool {
+	_, isUnverified := errors.AsType[*tls.CertificateVerificationError](err)
+	failure, ok := errors.AsType[*net.OpError](err)
+	return isUnverified || ok && failure.Op == "remote error"
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -30,6 +31,8 @@ type end struct {
 	isServer bool
 	// isStandIn is set if the socket leads to relay.encrypt, which has the real client and counts it.
 	isStandIn bool
+	// waits reports, for a client, whether it waits out outages.
+	waits func() bool
 	// unsent holds bytes read from peer that this socket has not accepted yet. peer is not read until unsent is empty.
 	unsent []byte
 	// ended stops reads from this socket: it is a client that has sent EOF, or writing to its peer has failed.
@@ -74,10 +77,13 @@ func newRelay(f *port) (*relay, error) {
 // forward hands the sockets of client and server to the relay. It always closes the net.Conn server, and closes client
 // unless it returns an error. Any goroutine may call it.
 func (r *relay) forward(client, server net.Conn, via *route) error {
+	from, to := addressOf(client.RemoteAddr()).Addr(), addressOf(client.LocalAddr()).Addr()
+	c := &end{via: via}
+	c.waits = sync.OnceValue(func() bool { return r.port.options.Waiters.Include(from, to, isOwnAddress) })
 	if isUnix(client.LocalAddr()) && r.port.options.TLS != nil {
-		return r.encrypt(client, server, via)
+		return r.encrypt(client, server, c)
 	}
-	return r.adopt(client, server, &end{via: via})
+	return r.adopt(client, server, c)
 }
 
 // adopt is forward for bytes that pass unchanged. c becomes the client's end.
@@ -170,6 +176,7 @@ func (r *relay) serve(e *end) {
 			open = false
 		case n == 0:
 			e.ended = true
+			open = !e.peer.IsSuspect() || !r.isDead(e.peer) // The outage may end before the next look.
 			_ = unix.Shutdown(int(e.peer.fd), unix.SHUT_WR) // If the server has gone, the next read from it shows that.
 		case !e.dismissed:
 			e.spoke = true
@@ -251,7 +258,7 @@ func (r *relay) release(e *end) {
 // drop closes a registered pair and removes it from r.ends.
 func (r *relay) drop(e *end) {
 	for _, each := range [...]*end{e, e.peer} {
-		if each.suspicion != nil {
+		if each.IsSuspect() {
 			sockets.DiscardOnClose(each.fd)
 		}
 	}

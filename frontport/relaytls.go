@@ -18,13 +18,15 @@ import (
 //	client ──▶ encrypt ──▶ socket pair ──▶ relay ──▶ server
 //
 // It returns when the connection has ended. After an error, the client is untouched and still counted.
-func (r *relay) encrypt(client, server net.Conn, via *route) error {
+func (r *relay) encrypt(client, server net.Conn, c *end) error {
+	via := c.via
+	c.isStandIn = true
 	near, far, err := socketPair()
 	if err != nil {
 		return errors.Join(err, server.Close())
 	}
 	defer near.Close()
-	if err := r.adopt(far, server, &end{via: via, isStandIn: true}); err != nil {
+	if err := r.adopt(far, server, c); err != nil {
 		return errors.Join(err, far.Close())
 	}
 	ctx, cancel := context.WithTimeout(via.ctx, r.port.timeouts().Wait)

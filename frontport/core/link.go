@@ -2,7 +2,6 @@ package core
 
 import (
 	"cmp"
-	"errors"
 	"maps"
 	"math"
 	"slices"
@@ -42,8 +41,6 @@ type Link struct {
 	// isRetired means that the link never takes new sessions again.
 	isRetired bool
 	isClosed  bool
-	// isRefused means that the server has answered the greeting with an error.
-	isRefused bool
 }
 
 // Connected gives the link its socket, once the server has accepted it. name is a new mux.Ping.Name.
@@ -229,7 +226,6 @@ func (k *Link) Fail(why error) {
 	if k.socket == nil && !k.watch.isSpare && !k.watch.isFormer {
 		k.pool.links.pause()
 	}
-	k.isRefused = IsFinal(why) || errors.Is(why, ErrNoLinks)
 	k.abort()
 	k.retire()
 	k.close()
@@ -255,7 +251,6 @@ func (k *Link) close() {
 	}
 	k.isClosed = true
 	k.cancelDial()
-	k.watch.linkHasEnded()
 	if k.socket != nil {
 		k.socket.Close()
 		k.pool.shell.Count(Links, -1)

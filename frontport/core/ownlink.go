@@ -14,6 +14,8 @@ type OwnLink struct {
 	// socket is nil until the connection is established.
 	socket LinkSocket
 	meter  progressMeter
+	// unacknowledged is the last argument of Endure.
+	unacknowledged time.Duration
 }
 
 func newOwnLink(s *Session) *OwnLink {
@@ -36,6 +38,20 @@ func (o *OwnLink) Connected(socket LinkSocket) {
 func (o *OwnLink) Fail(why error) {
 	if o.session != nil {
 		o.session.serverLost(why)
+	}
+}
+
+// Endure says for how long TCP has had no acknowledgement. It is due a few times a second.
+func (o *OwnLink) Endure(silence time.Duration) {
+	s := o.session
+	o.unacknowledged = silence
+	switch {
+	case s == nil:
+	case silence >= outageMin:
+		s.endure(silence, true)
+	case s.isStalled:
+		s.isStalled = false
+		s.advance()
 	}
 }
 
@@ -89,4 +105,4 @@ func (o *OwnLink) release(keep.RecoveryToken) {}
 func (o *OwnLink) distrust()                  {}
 func (o *OwnLink) progress() progressMeter    { return o.meter }
 func (o *OwnLink) window() int                { return ReadMax }
-func (o *OwnLink) silence() time.Duration     { return 0 }
+func (o *OwnLink) silence() time.Duration     { return o.unacknowledged }

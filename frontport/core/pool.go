@@ -17,6 +17,8 @@ type Pool struct {
 	Now      time.Duration
 	Timeouts Timeouts
 	Waiters  Waiters
+	// Unavailable is for how long the primary has said that it does not serve, or 0.
+	Unavailable time.Duration
 
 	shell Shell
 	// name is the sentinels' name for the primary.

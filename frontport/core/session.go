@@ -81,7 +81,7 @@ type carrier interface {
 	distrust()
 	// progress returns when the server last sent anything, and when it last made progress on a backlog of replies.
 	progress() progressMeter
-	// silence returns for how long pings have had no answer, or 0 if the server knows none.
+	// silence returns for how long pings or packets have had no answer.
 	silence() time.Duration
 	// window returns the flow-control window for a logged-in client: how many bytes of replies may be buffered for it.
 	window() int

@@ -103,14 +103,14 @@ type Metric int
 
 // The metrics of a pool.
 const (
-	Sessions    Metric = iota // sessions that a server has accepted, and that have not ended
-	Detached                  // those of them that have no server now
-	Links                     // open shared links
-	Moved                     // times that a session has resumed
-	Recovered                 // times that it has done so from a recovery point, with requests outstanding
-	Closed                    // sessions that could not continue
-	SilentLinks               // links to the primary that have been silent for Timeouts.Link
-	CutOffLinks               // those of them whose silence has outlasted any failover
-	DeadLinks                 // links that were given up for their silence
+	Sessions     Metric = iota // sessions that a server has accepted, and that have not ended
+	Detached                   // those of them that have no server now
+	Links                      // open shared links
+	Moved                      // times that a session has resumed
+	Recovered                  // times that it has done so from a recovery point, with requests outstanding
+	Closed                     // sessions that could not continue
+	SilentLinks                // links to the primary that have been silent for Timeouts.Link
+	ServingLinks               // links to the primary that work, and take new sessions
+	DeadLinks                  // links that were given up for their silence
 	MetricCount
 )

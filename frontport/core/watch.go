@@ -40,9 +40,6 @@ type watch struct {
 	isFormer bool
 	// isReplaced is set once the link's streams have begun to migrate.
 	isReplaced bool
-	// outlivesLink is set if the link has ended in silence. The watch goes on until the primary answers a spare, so that
-	// the metrics show the silence for as long as it lasts, with or without clients.
-	outlivesLink bool
 }
 
 func (w *watch) connected(name uint64) {
@@ -117,18 +114,7 @@ func (w *watch) isSettled() bool {
 }
 
 // isOver reports whether there is nothing left to watch.
-func (w *watch) isOver() bool {
-	return w.isReplaced || w.link.isClosed && (!w.outlivesLink || w.isFormer)
-}
-
-// linkHasEnded decides whether the watch goes on. One is enough for all the dials that fail in an outage.
-func (w *watch) linkHasEnded() {
-	if !w.isSuspect() {
-		return
-	}
-	isWatched := slices.ContainsFunc(w.link.pool.links.all, func(k *Link) bool { return k.watch.outlivesLink })
-	w.outlivesLink = w.isUnreachable() || !isWatched
-}
+func (w *watch) isOver() bool { return w.isReplaced || w.link.isClosed }
 
 // askKernel finds out whether the link is cut off: its packets get no acknowledgement. That needs no spare, since the
 // kernel of a busy server acknowledges. Sessions that have nothing to lose look for another link.
@@ -151,9 +137,9 @@ func (w *watch) askKernel() {
 	}
 }
 
-// tellSessions passes a long silence on to the link's sessions.
+// tellSessions passes a long silence on to the link's sessions. To them, a primary that does not serve is silent too.
 func (w *watch) tellSessions() {
-	if silence := w.silence(); silence >= outageMin {
+	if silence := max(w.silence(), w.link.pool.Unavailable); silence >= outageMin {
 		for _, t := range w.link.orderedStreams() {
 			t.session.endure(silence, w.isUnreachable())
 		}
@@ -164,15 +150,12 @@ func (w *watch) tellSessions() {
 func (w *watch) judge() {
 	switch k := w.link; {
 	case w.isOver() || !w.isSuspect():
-		w.outlivesLink = false
 		w.answeredAt, w.hasOutage = 0, false
 		w.discardSpare()
 	case w.spare == nil || w.spareHasFailed():
 		w.dialSpare()
-	case k.isClosed && w.spare.isRefused: // A refusal ends the silence too.
-		w.outlivesLink = false
 	case w.spare.socket == nil || w.spare.isClosed:
-	case k.socket == nil || k.isClosed: // No session has anything to lose.
+	case k.socket == nil: // No session has anything to lose.
 		w.promoteSpare(false)
 	case w.spare.watch.firstPongAt != 0:
 		w.answeredAt = cmp.Or(w.answeredAt, w.spare.watch.firstPongAt)
@@ -251,7 +234,6 @@ func (w *watch) promoteSpare(splits bool) {
 		set.adopt(spare)
 		k.replace(spare)
 	}
-	w.outlivesLink = false
 }
 
 func (w *watch) discardSpare() {

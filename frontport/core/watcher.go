@@ -15,8 +15,8 @@ type watcher struct {
 	// stall is the longest recent gap between two pings, if the process has stalled, and stallEndedAt is its end. It is
 	// remembered for stallMemory.
 	stall, stallEndedAt time.Duration
-	// silent and cutOff are this pool's shares of SilentLinks and CutOffLinks.
-	silent, cutOff int64
+	// silent and serving are this pool's shares of SilentLinks and ServingLinks.
+	silent, serving int64
 }
 
 // due returns when run has something to do.
@@ -64,19 +64,16 @@ func (r *watcher) ping() {
 
 func (r *watcher) report() {
 	p := r.pool
-	var silent, cutOff int64
+	var silent, serving int64
 	for _, k := range p.links.all {
-		w := &k.watch
-		if !w.isSuspect() || w.silence() < p.Timeouts.Link {
-			continue
-		}
-		silent++
-		isLong := w.silence() >= p.Timeouts.BusyFailover || w.isUnreachable() && w.silence() >= p.Timeouts.Failover
-		if isLong && w.answeredAt == 0 {
-			cutOff++
+		switch w := &k.watch; {
+		case w.isSuspect() && w.silence() >= p.Timeouts.Link:
+			silent++
+		case w.isHealthy() && p.links.open[k.key] == k:
+			serving++
 		}
 	}
 	p.shell.Count(SilentLinks, silent-r.silent)
-	p.shell.Count(CutOffLinks, cutOff-r.cutOff)
-	r.silent, r.cutOff = silent, cutOff
+	p.shell.Count(ServingLinks, serving-r.serving)
+	r.silent, r.serving = silent, serving
 }

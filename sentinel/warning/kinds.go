@@ -328,7 +328,8 @@ var (
 // Warnings about front ports. They come from reports that no sentinel can check, so nothing may depend on them.
 var (
 	FrontNoPrimary = declare(warns, "front-no-primary", "the front port at <list> cannot reach the primary: it gets "+
-		"no answer from <servers>", "repair the network between them, or fail over to a replica that it reaches")
+		"no answer from <servers>", "see its log or /ready for the cause, and renew a certificate, repair the network "+
+		"between them, or fail over to a replica that it reaches")
 	FrontStranded = declare(warns, "front-stranded", "the front port at <list> reaches no sentinel, so it would not "+
 		"follow a failover", "see its log, correct its password, certificate, --sentinels or network, and reload it")
 	FrontFewSentinels = declare(warns, "front-few-sentinels", "the front port at <list> would not follow a failover "+

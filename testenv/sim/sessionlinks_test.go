@@ -70,7 +70,7 @@ func TestLivingLinkIsKept(t *testing.T) {
 	} {
 		c.begin()
 		isHarmed := func() bool {
-			return p.metrics[core.DeadLinks]+p.metrics[core.Detached]+p.metrics[core.CutOffLinks] > 0
+			return p.metrics[core.DeadLinks]+p.metrics[core.Detached] > 0
 		}
 		if f.Until(3*long, isHarmed) || p.metrics[core.Links] != 1 || p.metrics[core.SilentLinks] != 0 {
 			t.Fatalf("%s: the metrics are %v", c.name, p.metrics)
@@ -80,22 +80,15 @@ func TestLivingLinkIsKept(t *testing.T) {
 
 func TestCutOffFrontPortShowsItUntilThePrimaryAnswers(t *testing.T) {
 	f, p := linkedPort(t, 1500*time.Millisecond)
-	old := p.flows[0]
 	p.cutTill = f.Now + 20*time.Second
 	f.Run(1500 * time.Millisecond)
-	if old.frontHasClosed || p.metrics[core.SilentLinks] == 0 || p.metrics[core.CutOffLinks] != 0 {
-		t.Errorf("within a failover's time: closed %v, metrics %v", old.frontHasClosed, p.metrics)
+	serves := func() bool { return p.metrics[core.SilentLinks] == 0 || p.metrics[core.ServingLinks] > 0 }
+	if f.Until(p.cutTill-f.Now-moment, serves) {
+		t.Errorf("while the port is cut off, its metrics are %v", p.metrics)
 	}
-	f.Run(3 * time.Second)
-	p.clients[0].hasLeft = true // A load balancer now sends no clients.
-	p.clients[0].serve()
-	p.clients = nil
-	isReady := func() bool { return p.metrics[core.CutOffLinks] == 0 }
-	if f.Until(p.cutTill-f.Now-moment, isReady) {
-		t.Error("the port counts as ready while it is cut off")
-	}
-	if !f.Until(2*time.Second, isReady) {
-		t.Error("the port does not become ready again")
+	isBack := func() bool { return p.metrics[core.SilentLinks] == 0 && p.metrics[core.ServingLinks] > 0 }
+	if !f.Until(5*time.Second, isBack) {
+		t.Errorf("afterwards they are %v", p.metrics)
 	}
 }
 

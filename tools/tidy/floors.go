@@ -164,10 +164,11 @@ var rooms = []room{
 	{path: "sentinel/link", floor: 3, may: []string{"frontend/resp", "internal/names", "internal/sockets"}},
 	{path: "frontport/core", floor: 2, may: []string{"frontend/resp"}, pure: true},
 	{path: "frontport/core/discovery", floor: 2, may: []string{"protocol/checkin"}, pure: true},
+	{path: "frontport/core/paths", floor: 3, may: []string{"frontport/core", "protocol/checkin"}, pure: true},
 	{path: "protocol/checkin", floor: 1, may: []string{}, pure: true},
 	{path: "sentinel/frontports", floor: 2, may: []string{"protocol/checkin", "sentinel/warning"}, pure: true},
 	{path: "frontport", floor: 6, may: []string{
-		"protocol/checkin", "internal/vfs", "frontport/core/discovery",
+		"protocol/checkin", "internal/vfs", "frontport/core/discovery", "frontport/core/paths",
 		"frontport/core", "sentinel/link", "frontend/resp", "frontend/web", "internal/names", "internal/sockets",
 	}},
 	{path: "frontport/reload", floor: 7, may: []string{"frontport"}},

@@ -1,0 +1,18 @@
+package paths
+
+import "time"
+
+const (
+	// probeEvery is the usual pause between two probes of a server. A TLS handshake costs the server far more.
+	probeEvery        = 10 * time.Second
+	probeWithTLSEvery = time.Minute
+	// DoubtEvery is the pause while a server is in doubt.
+	DoubtEvery = time.Second
+	// ProbeMax limits a probe's dial, and then its answer. It allows for one lost packet.
+	ProbeMax = 1500 * time.Millisecond
+	// lostAfterProbes is how many probes in a row must fail before a server counts as lost.
+	lostAfterProbes = 2
+	// lostRepetitions is how often TCP must repeat a packet, while the server takes new connections, before a connection
+	// counts as forgotten. The last repetition shows that the one before it was lost.
+	lostRepetitions = 2
+)

@@ -1,0 +1,161 @@
+package paths
+
+import (
+	"errors"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"valkey/frontend/timers"
+	"valkey/frontport/core"
+)
+
+var (
+	shipped  = timers.Settings{DownAfter: 5 * time.Second, RecoverWithin: 1500 * time.Millisecond}
+	timeouts = core.Fleet{Settings: shipped}.Timeouts(0, false)
+	plain    = Scene{Primary: "a", Servers: []string{"a", "b"}, CanAsk: true}
+)
+
+const step = 100 * time.Millisecond
+
+// world answers a table's probes at once.
+type world struct {
+	Table
+	scene   Scene
+	now     time.Duration
+	results map[string]Result
+	probes  map[string]int
+}
+
+func newWorld(scene Scene) *world {
+	w := &world{scene: scene, now: 1, results: map[string]Result{}, probes: map[string]int{}}
+	w.Random = rand.New(rand.NewPCG(1, 2))
+	return w
+}
+
+// pass lets time pass, and calls each, unless nil, at every step.
+func (w *world) pass(d time.Duration, each func()) {
+	for end := w.now + d; w.now < end; w.now += step {
+		w.Follow(w.scene, w.now)
+		if each != nil {
+			each()
+		}
+		for _, p := range w.Due(w.now) {
+			w.probes[p.Address]++
+			w.Record(p.Address, Outcome{Result: w.results[p.Address], Cause: errors.New("cause")}, w.now)
+		}
+	}
+}
+
+func (w *world) poll() { w.Refresh(w.now) }
+
+func (w *world) obstacle(c Conditions) string {
+	reason, _ := w.Obstacle(c, &timeouts, w.now)
+	return reason
+}
+
+func TestProbesAreRareWithoutAReason(t *testing.T) {
+	for name, c := range map[string]struct {
+		scene       Scene
+		isPolled    bool
+		least, most int
+	}{
+		"plain":               {scene: plain, least: 12, most: 17},
+		"TLS":                 {scene: Scene{Servers: []string{"a"}, CanAsk: true, UsesTLS: true}, least: 2, most: 3},
+		"crowded":             {scene: Scene{Servers: []string{"a"}, CanAsk: true, IsCrowded: true}, least: 4, most: 6},
+		"polled":              {scene: plain, isPolled: true, least: 120, most: 120},
+		"no certificate":      {scene: Scene{Primary: "a", Servers: []string{"a"}, UsesTLS: true}, isPolled: true},
+		"Valkey's sentinels":  {scene: Scene{Primary: "a", CanAsk: true}},
+		"cut off with server": {scene: Scene{Primary: "a", CanAsk: true, LacksMajority: true}, least: 120, most: 120},
+	} {
+		w := newWorld(c.scene)
+		w.pass(2*time.Minute, func() {
+			if c.isPolled {
+				w.poll()
+			}
+		})
+		if n := w.probes["a"]; n < c.least || n > c.most {
+			t.Errorf("%s: %d probes in two minutes", name, n)
+		}
+	}
+}
+
+func TestServerIsLostAfterTwoMisses(t *testing.T) {
+	for result, isLost := range map[Result]bool{Unreachable: true, Distrusted: true, Silent: false, Refusing: false} {
+		w := newWorld(plain)
+		w.results["b"] = result
+		w.pass(step, nil)
+		if lost := w.Lost(timeouts.BusyFailover, w.now); len(lost) > 0 {
+			t.Errorf("result %d loses %v at once", result, lost)
+		}
+		w.pass(DoubtEvery, nil)
+		if lost := w.Lost(timeouts.BusyFailover, w.now); slices.Equal(lost, []string{"b"}) != isLost {
+			t.Errorf("result %d loses %v", result, lost)
+		}
+	}
+}
+
+func TestReadinessFailsOnceNoFailoverCanExplainIt(t *testing.T) {
+	for result, c := range map[Result]struct {
+		after       time.Duration
+		word        string
+		isLinkOfUse bool
+	}{
+		Refusing:    {word: "refuses"},
+		Distrusted:  {word: "certificate", isLinkOfUse: true},
+		Unreachable: {after: timeouts.Failover, word: "reached", isLinkOfUse: true},
+		Silent:      {after: timeouts.BusyFailover, word: "silent", isLinkOfUse: true},
+		Unavailable: {after: timeouts.BusyFailover, word: "does not serve"},
+	} {
+		w := newWorld(plain)
+		w.results["a"] = result
+		w.pass(c.after, func() {
+			if reason := w.obstacle(Conditions{}); reason != "" {
+				t.Fatalf("result %d: after %v, %s", result, w.now, reason)
+			}
+		})
+		w.pass(step, nil)
+		if reason := w.obstacle(Conditions{}); !strings.Contains(reason, c.word) {
+			t.Errorf("result %d: the obstacle is %q", result, reason)
+		}
+		if reason := w.obstacle(Conditions{HasLink: true}); (reason == "") != c.isLinkOfUse {
+			t.Errorf("result %d: with a link, the obstacle is %q", result, reason)
+		}
+		w.results["a"] = Serving
+		w.pass(DoubtEvery+step, w.poll)
+		if reason := w.obstacle(Conditions{}); reason != "" {
+			t.Errorf("result %d: afterwards, %s", result, reason)
+		}
+	}
+}
+
+func TestFrontPortsOwnObstacles(t *testing.T) {
+	w := newWorld(plain)
+	w.pass(step, nil)
+	for word, c := range map[string]Conditions{
+		"shutting down": {IsStopping: true}, "maxclients": {IsFull: true}, "expired": {HasExpired: true, HasLink: true},
+	} {
+		if reason := w.obstacle(c); !strings.Contains(reason, word) {
+			t.Errorf("%+v: the obstacle is %q", c, reason)
+		}
+	}
+}
+
+func TestFlowIsForgottenOnlyWhileNewConnectionsSucceed(t *testing.T) {
+	var f Flow
+	var tally Tally
+	for repetitions := 1; repetitions < 9; repetitions++ {
+		tally.failed++
+		if f.Judge(tally, repetitions) {
+			t.Fatal("an outage counts against the connection")
+		}
+	}
+	for repetitions, want := range []bool{false, false, true} {
+		tally.connected++
+		if f.Judge(tally, 9+repetitions) != want || f.IsInOutage() {
+			t.Errorf("%d repetitions after the outage, it is forgotten: %v", repetitions, !want)
+		}
+	}
+}

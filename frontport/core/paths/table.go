@@ -1,0 +1,225 @@
+package paths
+
+import (
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"valkey/protocol/checkin"
+)
+
+// Table knows the way to each server. The zero value is ready, once it has Random.
+type Table struct {
+	// Random lets front ports that have started together drift apart.
+	Random *rand.Rand
+
+	scene Scene
+	paths map[string]*path
+}
+
+// Scene is what the sentinels have told the front port.
+type Scene struct {
+	// Primary is a host:port, or "". Servers are all that answer the sentinels; stock and older ones name none.
+	Primary string
+	Servers []string
+	UsesTLS bool
+	// CanAsk is set if the front port knows whether the servers use TLS, and has what they need. Otherwise a probe only
+	// connects. A server with TLS may log that, so it is then probed only when in doubt.
+	CanAsk bool
+	// IsStranded says that no sentinel is in reach, of which the servers are told.
+	IsStranded bool
+	// LacksMajority says that most sentinels are out of reach. The front port and its primary may be cut off together.
+	LacksMajority bool
+	IsCrowded     bool
+}
+
+// Probe is an order to try a server.
+type Probe struct {
+	Address     string
+	IsOfPrimary bool
+	// Asks is Scene.CanAsk.
+	Asks, UsesTLS, IsStranded bool
+}
+
+// Result says how far a probe has come.
+type Result uint8
+
+// The results. A server that takes the connection counts as Serving for a probe that does not ask.
+const (
+	Serving     Result = iota // The server would serve a client.
+	Unavailable               // It says that it is no primary, or one without a lease.
+	Refusing                  // It turns the connection away with an error, as at maxclients.
+	Silent                    // It takes the connection, and does not answer.
+	Distrusted                // One end does not accept the other's certificate.
+	Unreachable               // No connection is made, or it breaks.
+)
+
+// Outcome is the end of a probe.
+type Outcome struct {
+	Result Result
+	// Cause is nil only for Serving.
+	Cause error
+	// IsNoted says that the server has taken note of a stranded front port.
+	IsNoted bool
+}
+
+type path struct {
+	// beganAt is the start of the last probe, which is under way while isProbing is set.
+	beganAt, dueAt time.Duration
+	isProbing      bool
+	wasStranded    bool
+
+	last Outcome
+	// failingSince is when the first in a row of probes began that found the primary not Serving.
+	failingSince time.Duration
+	// misses counts the probes in a row that have not reached the server.
+	misses int
+	tally  Tally
+}
+
+// never is the dueAt of a server that is probed only when in doubt.
+const never = time.Duration(1<<63 - 1)
+
+// Follow takes up a new scene.
+func (t *Table) Follow(scene Scene, now time.Duration) {
+	before := t.scene
+	t.scene = scene
+	if t.paths == nil {
+		t.paths = map[string]*path{}
+	}
+	addresses := t.addresses()
+	maps.DeleteFunc(t.paths, func(address string, _ *path) bool { return !slices.Contains(addresses, address) })
+	for _, address := range addresses {
+		if t.paths[address] == nil {
+			t.paths[address] = &path{dueAt: never}
+		}
+		if p := t.paths[address]; t.isRoutine(address) && (p.dueAt == never || scene.IsStranded && !p.wasStranded) {
+			p.dueAt = now
+		}
+	}
+	if p := t.paths[before.Primary]; p != nil && scene.Primary != before.Primary {
+		p.failingSince = 0
+	}
+	if scene.LacksMajority && scene.CanAsk {
+		t.Doubt(DoubtEvery)
+	}
+}
+
+func (t *Table) addresses() []string {
+	if s := &t.scene; s.Primary != "" && !slices.Contains(s.Servers, s.Primary) {
+		return append(slices.Clip(s.Servers), s.Primary)
+	}
+	return t.scene.Servers
+}
+
+// isRoutine reports whether a server is probed without a reason.
+func (t *Table) isRoutine(address string) bool {
+	return t.scene.CanAsk && (t.scene.IsStranded || slices.Contains(t.scene.Servers, address))
+}
+
+// Doubt has the primary probed as soon as the last probe is so old.
+func (t *Table) Doubt(age time.Duration) {
+	switch p := t.paths[t.scene.Primary]; {
+	case p == nil || p.isProbing:
+	case p.beganAt == 0:
+		p.dueAt = 0
+	default:
+		p.dueAt = min(p.dueAt, p.beganAt+age)
+	}
+}
+
+// Due returns the probes to begin now. Each must end in Record.
+func (t *Table) Due(now time.Duration) (probes []Probe) {
+	s := &t.scene
+	for _, address := range t.addresses() {
+		if p := t.paths[address]; !p.isProbing && now >= p.dueAt {
+			p.beganAt, p.isProbing, p.wasStranded = now, true, s.IsStranded
+			probes = append(probes, Probe{
+				Address: address, IsOfPrimary: address == s.Primary, Asks: s.CanAsk, UsesTLS: s.UsesTLS, IsStranded: s.IsStranded,
+			})
+		}
+	}
+	return probes
+}
+
+// Record takes the outcome of a probe, and reports whether the server has just become lost.
+func (t *Table) Record(address string, o Outcome, now time.Duration) (isLost bool) {
+	p := t.paths[address]
+	if p == nil || !p.isProbing {
+		return false
+	}
+	p.isProbing, p.last = false, o
+	if o.Result == Serving || address != t.scene.Primary {
+		p.failingSince = 0
+	} else if p.failingSince == 0 {
+		p.failingSince = p.beganAt
+	}
+	if o.Result == Distrusted || o.Result == Unreachable {
+		p.misses++
+	} else {
+		p.misses = 0
+	}
+	if o.Result == Unreachable {
+		p.tally.failed++
+	} else {
+		p.tally.connected++
+	}
+	p.dueAt = never
+	if pause := t.pauseAfter(address, p); pause != never {
+		p.dueAt = now + pause - time.Duration(t.Random.Int64N(int64(pause/4)+1))
+	}
+	return p.misses == lostAfterProbes
+}
+
+func (t *Table) pauseAfter(address string, p *path) time.Duration {
+	isFailing := p.misses > 0 || address == t.scene.Primary && p.last.Result != Serving
+	pause := probeEvery
+	switch {
+	case p.last.IsNoted:
+		return DoubtEvery
+	case isFailing && (p.last.Result != Distrusted || p.misses < lostAfterProbes): // A server logs failed handshakes.
+		pause = DoubtEvery
+	case isFailing:
+	case !t.isRoutine(address):
+		return never
+	case t.scene.UsesTLS:
+		pause = probeWithTLSEvery
+	}
+	if t.scene.IsCrowded {
+		pause *= checkin.CrowdFactor
+	}
+	return pause
+}
+
+// Tally counts the probes of the primary, for Flow.Judge.
+type Tally struct{ connected, failed uint32 }
+
+// Tally returns the present counts.
+func (t *Table) Tally() Tally {
+	if p := t.paths[t.scene.Primary]; p != nil {
+		return p.tally
+	}
+	return Tally{}
+}
+
+// Failure returns the last outcome for the primary, and since when it has not been found Serving, or 0.
+func (t *Table) Failure() (last Outcome, since time.Duration) {
+	if p := t.paths[t.scene.Primary]; p != nil && p.failingSince != 0 {
+		return p.last, p.failingSince
+	}
+	return Outcome{}, 0
+}
+
+// Lost returns those of Scene.Servers that the front port does not reach. One that is Silent may only be busy, so it
+// counts just if it is the primary, and has been so for longer than the sentinels would allow.
+func (t *Table) Lost(busyFailover, now time.Duration) (addresses []string) {
+	last, since := t.Failure()
+	isMute := last.Result == Silent && now-since >= busyFailover
+	for _, address := range t.scene.Servers {
+		if t.paths[address].misses >= lostAfterProbes || isMute && address == t.scene.Primary {
+			addresses = append(addresses, address)
+		}
+	}
+	return addresses
+}

@@ -1,0 +1,35 @@
+package frontport
+
+import (
+	"io"
+	"net"
+	"testing"
+
+	"github.com/rs/zerolog"
+
+	"valkey/frontend/resp"
+	"valkey/frontport/core/paths"
+)
+
+func TestProbeTellsHowAServerAnswers(t *testing.T) {
+	p := newProber(t.Context(), &port{options: Options{Log: zerolog.Nop()}, follower: new(follower)})
+	for answer, want := range map[string]paths.Result{
+		"+OK\r\n":                                 paths.Serving,
+		"-ERR unknown command 'QUIT'\r\n":         paths.Serving,
+		"+UNAVAILABLE it is a replica\r\n":        paths.Unavailable,
+		"+UNAVAILABLE it is loading its data\r\n": paths.Refusing,
+		"-ERR max number of clients reached\r\n":  paths.Refusing,
+		"":                                        paths.Unreachable,
+	} {
+		server := serve(t, func(c net.Conn) {
+			_, _ = resp.NewReader(c).Read()
+			_, _ = io.WriteString(c, answer)
+		})
+		if got := p.try(paths.Probe{Address: server.String(), IsOfPrimary: true, Asks: true}); got.Result != want {
+			t.Errorf("%q gives %+v", answer, got)
+		}
+	}
+	if got := p.try(paths.Probe{Address: gone(t).String()}); got.Result != paths.Unreachable {
+		t.Errorf("a closed port gives %+v", got)
+	}
+}
