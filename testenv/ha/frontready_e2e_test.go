@@ -1,0 +1,82 @@
+//go:build e2e
+
+package ha_test
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"syscall"
+	"testing"
+	"time"
+
+	"valkey/testenv"
+	"valkey/testenv/ha"
+)
+
+func TestReadyFailsWhileThePrimaryServesNoNewClient(t *testing.T) {
+	t.Parallel()
+	f := ha.Start(t, ha.Options{Strict: true})
+	primary := f.Settle(t)
+	s := startService(t, f, "--keep-sessions", "--wait-milliseconds", "3000", "--wait-out-outages", "none")
+	s.awaitPage("/ready", "200")
+
+	admin := s.connect("CONFIG SET maxclients 1 => OK")
+	s.awaitPage("/ready", "refuses new clients: ERR max number of clients")
+	admin.play("CONFIG SET maxclients 1000 => OK")
+	s.awaitPage("/ready", "200")
+
+	for _, n := range f.All() {
+		if n != primary {
+			if err := f.Kill(syscall.SIGKILL, n); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	s.awaitPage("/ready", "does not serve: it has no lease")
+}
+
+func TestReadyFailsWithAnExpiredCertificate(t *testing.T) {
+	t.Parallel()
+	ca, err := testenv.NewAuthority(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	issue := func(name string, notAfter time.Time) {
+		if _, err := ca.Issue(name, testenv.Identity{NotAfter: notAfter}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	valid, expired := time.Time{}, time.Now().Add(-time.Minute)
+	for _, name := range []string{"server", "sentinel", "front"} {
+		issue(name, valid)
+	}
+	serverPort, sentinelPort, httpPort := freePort(t), freePort(t), freePort(t)
+	secured := func(name, port string) []string {
+		return []string{
+			"--tls-port", port, "--tls-cert-file", ca.CertFile(name), "--tls-key-file", ca.KeyFile(name),
+			"--tls-ca-cert-file", ca.CAFile(), "--tls-replication", "yes",
+		}
+	}
+	server := &ha.Node{Name: "server", Addr: testenv.Start(t, secured("server", serverPort)...).Addr}
+	config := filepath.Join(t.TempDir(), "sentinel.conf")
+	text := fmt.Sprintf("port 0\nsentinel monitor m 127.0.0.1 %s 1\nsentinel bootstrap-expect 1\n", serverPort)
+	if err := os.WriteFile(config, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	arguments := append([]string{config}, secured("sentinel", sentinelPort)...)
+	testenv.Spawn(t, exec.Command(testenv.Ours.Tool(t, "valkey-sentinel"), arguments...))
+	startFront(t, "", "--keep-sessions", "--name", "m", "--sentinels", "127.0.0.1:"+sentinelPort, "--http-port", httpPort,
+		"--tls", "--cacert", ca.CAFile(), "--cert", ca.CertFile("front"), "--key", ca.KeyFile("front"))
+	s := &service{t: t, http: "127.0.0.1:" + httpPort}
+	s.awaitPage("/ready", "200")
+
+	issue("front", expired)
+	s.awaitPage("/ready", "the front port's certificate has expired")
+	issue("front", valid)
+	s.awaitPage("/ready", "200")
+
+	says(t, server, "OK", "CONFIG", "SET", "tls-ca-cert-file", ca.CertFile("sentinel"))
+	s.awaitPage("/ready", "fails on a certificate")
+}
