@@ -62,8 +62,8 @@ func (p *prober) use(f func(t *paths.Table, now time.Duration)) {
 func (p *prober) follow(scene paths.Scene) {
 	p.use(func(t *paths.Table, now time.Duration) {
 		t.Follow(scene, now)
-		if p.port.stats.pools[core.SilentLinks].Load() > 0 {
-			t.Doubt(paths.DoubtEvery)
+		if p.port.stats.pools[core.SilentLinks].Load() > 0 { // Each slow command causes that, on all front ports at once.
+			t.Doubt(paths.ProbeEvery)
 		}
 	})
 }

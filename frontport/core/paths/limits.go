@@ -3,8 +3,8 @@ package paths
 import "time"
 
 const (
-	// probeEvery is the usual pause between two probes of a server. A TLS handshake costs the server far more.
-	probeEvery        = 10 * time.Second
+	// ProbeEvery is the usual pause between two probes of a server. A TLS handshake costs the server far more.
+	ProbeEvery        = 10 * time.Second
 	probeWithTLSEvery = time.Minute
 	// DoubtEvery is the pause while a server is in doubt.
 	DoubtEvery = time.Second

@@ -68,7 +68,7 @@ func TestProbesAreRareWithoutAReason(t *testing.T) {
 		"polled":              {scene: plain, isPolled: true, least: 120, most: 120},
 		"no certificate":      {scene: Scene{Primary: "a", Servers: []string{"a"}, UsesTLS: true}, isPolled: true},
 		"Valkey's sentinels":  {scene: Scene{Primary: "a", CanAsk: true}},
-		"cut off with server": {scene: Scene{Primary: "a", CanAsk: true, LacksMajority: true}, least: 120, most: 120},
+		"cut off with server": {scene: Scene{Primary: "a", CanAsk: true, LacksMajority: true}, least: 1, most: 1},
 	} {
 		w := newWorld(c.scene)
 		w.pass(2*time.Minute, func() {

@@ -101,8 +101,8 @@ func (t *Table) Follow(scene Scene, now time.Duration) {
 	if p := t.paths[before.Primary]; p != nil && scene.Primary != before.Primary {
 		p.failingSince = 0
 	}
-	if scene.LacksMajority && scene.CanAsk {
-		t.Doubt(DoubtEvery)
+	if scene.LacksMajority && !before.LacksMajority && scene.CanAsk {
+		t.Doubt(0)
 	}
 }
 
@@ -174,7 +174,7 @@ func (t *Table) Record(address string, o Outcome, now time.Duration) (isLost boo
 
 func (t *Table) pauseAfter(address string, p *path) time.Duration {
 	isFailing := p.misses > 0 || address == t.scene.Primary && p.last.Result != Serving
-	pause := probeEvery
+	pause := ProbeEvery
 	switch {
 	case p.last.IsNoted:
 		return DoubtEvery
