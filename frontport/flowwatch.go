@@ -100,7 +100,11 @@ func (r *relay) dropDead() time.Duration {
 
 func (r *relay) isDead(server *end) bool {
 	silence, isForgotten := r.watcher.look(server.fd, &server.flow)
-	return isForgotten || r.port.timeouts().EndsRelay(silence, r.port.prober.unavailableFor(), server.peer)
+	unavailable := r.port.prober.unavailableFor()
+	if unavailable > 0 {
+		unavailable = min(unavailable, r.port.now()-server.peer.cameAt)
+	}
+	return isForgotten || r.port.timeouts().EndsRelay(silence, unavailable, server.peer)
 }
 
 // HasLeft implements core.RelayedClient.

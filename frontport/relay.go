@@ -33,6 +33,8 @@ type end struct {
 	isStandIn bool
 	// waits reports, for a client, whether it waits out outages.
 	waits func() bool
+	// cameAt is when a client was connected to its server.
+	cameAt time.Duration
 	// unsent holds bytes read from peer that this socket has not accepted yet. peer is not read until unsent is empty.
 	unsent []byte
 	// ended stops reads from this socket: it is a client that has sent EOF, or writing to its peer has failed.
@@ -78,7 +80,7 @@ func newRelay(f *port) (*relay, error) {
 // unless it returns an error. Any goroutine may call it.
 func (r *relay) forward(client, server net.Conn, via *route) error {
 	from, to := addressOf(client.RemoteAddr()).Addr(), addressOf(client.LocalAddr()).Addr()
-	c := &end{via: via}
+	c := &end{via: via, cameAt: r.port.now()}
 	c.waits = sync.OnceValue(func() bool { return r.port.options.Waiters.Include(from, to, isOwnAddress) })
 	if isUnix(client.LocalAddr()) && r.port.options.TLS != nil {
 		return r.encrypt(client, server, c)

@@ -91,6 +91,12 @@ func TestRemoteClientIsNotClosedForAPrimaryThatMayBeBusy(t *testing.T) {
 	r.expectEndAfter(r.Timeouts.BusyFailover)
 }
 
+func TestRemoteClientGetsItsWholeWaitAtAPrimaryThatHasLongStoppedServing(t *testing.T) {
+	r := liveRig(t, progressFrame(keep.Listens))
+	r.session.address, r.Unavailable = remoteClient, time.Hour
+	r.expectEndAfter(r.Timeouts.Wait)
+}
+
 func TestLateHandshakeDoesNotProlongARemoteClientsWait(t *testing.T) {
 	r := liveRig(t, progressFrame(keep.Listens|keep.CrashProtected))
 	r.session.address = remoteClient

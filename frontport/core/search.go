@@ -191,6 +191,7 @@ func (q *search) arrive(replies []byte) {
 		p.shell.Count(Sessions, 1)
 	}
 	s.phase, s.search = live, nil
+	s.liveSince = p.Now
 	s.frames, s.recoveryPoints = q.frames, recoveryPoints{}
 	r := q.recovery
 	// A server that is still in the same primary term has not crashed: only the link to it has failed.

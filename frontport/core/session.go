@@ -36,6 +36,8 @@ type Session struct {
 	handOverWait *handOverWait
 	// busySince is when the client has last sent a request while it waited for nothing.
 	busySince time.Duration
+	// liveSince is when its present server has accepted the session.
+	liveSince time.Duration
 
 	phase phase
 	// isStalled is set while the session is live, and its carrier is cut off or is being replaced for its silence.

@@ -18,7 +18,7 @@ func (s *Session) endure(silence time.Duration, isCutOff bool) {
 	s.isStalled = s.isStalled || isCutOff
 	if s.isStalled && s.paused && s.client.HasHungUp() { // The end of its input is behind unread requests.
 		s.exit.finish()
-	} else if s.hasWaitedEnough(silence) {
+	} else if s.hasWaitedEnough(min(silence, s.pool.Now-s.liveSince)) {
 		s.replies.held.Clear(&s.pool.blocks)
 		s.exit.abandon(ErrNoPrimary(s.pool.name, silence.Round(time.Second), errSilent.Error()))
 	}
