@@ -39,7 +39,7 @@ var anyRoom = []string{
 	"internal/invariant", "internal/double", "internal/glob", "internal/hosts", "internal/integer", "internal/slot",
 	"internal/splitmix", "internal/textfile", "internal/wake", "internal/golden", "internal/crmath", "internal/searched",
 	"internal/clock", "protocol/syncset", "protocol/outlook", "protocol/keep", "frontend/netloop/flow",
-	"protocol/mux", "frontend/timers", "internal/bytequeue", "protocol/shardlist", "frontend/rejoin",
+	"protocol/mux", "frontend/timers", "internal/bytequeue", "protocol/shardlist", "frontend/rejoin", "frontend/absence",
 }
 
 // controlPlane and dataPlane must not import each other. They share only frontend, protocol, configs and testenv.
@@ -123,6 +123,7 @@ var rooms = []room{
 	{path: "protocol/mux", floor: 0, may: []string{}, pure: true},
 	{path: "protocol/outlook", floor: 0, may: []string{}, pure: true},
 	{path: "frontend/rejoin", floor: 0, may: []string{}, pure: true},
+	{path: "frontend/absence", floor: 0, may: []string{}, pure: true},
 	{path: "frontend/timers", floor: 0, may: []string{}, pure: true},
 	{path: "protocol/shardlist", floor: 0, may: []string{}, pure: true},
 	{path: "protocol/syncset", floor: 0, may: []string{}, pure: true},
