@@ -159,6 +159,8 @@ func (h *echo) command(r *Round, i int, c *Conn, w *resp.Writer) {
 			c.loop.sweep()
 		}
 		w.OK()
+	case "FORSAKE":
+		c.Forsake()
 	case "SHARE":
 		w.OK()
 		number, _ := integer.Parse(args[len(args)-1])

@@ -66,6 +66,8 @@ type Loop struct {
 
 	// links lists the multiplexed sockets from front ports that are open or still carry connections.
 	links []*link
+	// cutOffLinks is this loop's part of Server.cutOffLinks.
+	cutOffLinks int
 	// migrated holds the streams that have left the link that opened them.
 	migrated map[mux.Home]*stream
 	// dueLinks lists the multiplexed sockets with output to write at the end of the current batch.
@@ -199,6 +201,7 @@ func (l *Loop) turn(n int) {
 	if now >= l.nextSweep {
 		l.sweep()
 		l.sweepLinks()
+		l.countCutOffLinks()
 		l.turns = [2]int{0, l.turns[0]}
 		l.server.retryAccept(l)
 		l.nextSweep = now + sweepEvery

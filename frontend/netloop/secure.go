@@ -147,7 +147,7 @@ func (s *Server) shake(c *Conn) {
 	case running > handshakesMax:
 		s.refuse(c, errShakeMany)
 		return
-	case most > 0 && s.open.Load()+running+reserved > most+int64(c.SpareLinks()):
+	case most > 0 && s.open.Load()-s.cutOffLinks.Load()+running+reserved > most+int64(c.SpareLinks()):
 		s.refuse(c, ErrFull)
 		return
 	}

@@ -72,6 +72,7 @@ type Server struct {
 	open         atomic.Int64 // sockets that the loops serve
 	// emptyLinks counts the multiplexed links that carry no stream; see [Loop.EmptyLinks].
 	emptyLinks  atomic.Int64
+	cutOffLinks atomic.Int64 // See Loop.CutOffLinks.
 	connsMax    atomic.Int64 // See SetConnsMax.
 	reserve     atomic.Pointer[Reserve]
 	keepAlive   atomic.Int64
