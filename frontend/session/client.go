@@ -131,6 +131,8 @@ type Client struct {
 
 	// Kept is nil unless a front port (proxy) keeps this client's session alive across failovers.
 	Kept *Kept
+	// absent is nil unless the server does not hear from that front port; see absent.go.
+	absent *absentee
 
 	// Tracking is nil unless CLIENT TRACKING is on.
 	Tracking *Tracking

@@ -28,14 +28,18 @@ const clientsPerTickMin = 5
 
 func (f *Front) clientCron(c *Client) {
 	now := f.Now()
-	// A just-unblocked client is not idle, though its reply may be unsent. Nor is one whose reply may be stuck on a link.
-	if c.transfers() || c.Pending() > 0 || c.IsCutOff() {
+	// A just-unblocked client is not idle, though its reply may be unsent.
+	if c.transfers() || c.Pending() > 0 {
 		c.ActiveMs = now
 	}
-	if t := f.Config.Timeout; t > 0 && c.Block == nil && c.Class() == ClassNormal && !c.IsMonitor &&
-		now.MsSince(c.ActiveMs) > t*1000 {
+	if t := f.Config.Timeout; t > 0 && c.Block == nil && c.Class() == ClassNormal && !c.IsMonitor && !c.CloseASAP &&
+		now.MsSince(c.ActiveMs) > t*1000 && c.mayTimeOut() {
 		f.Host.Log(LogVerbose, "A client has been idle for longer than timeout, and is disconnected")
-		c.Kill()
+		if c.absent != nil {
+			f.forsake(c)
+		} else {
+			c.Kill()
+		}
 		return
 	}
 	if b := c.Block; b != nil && b.DroppableAt != 0 && now >= b.DroppableAt {

@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 
 	"valkey/configs"
+	"valkey/frontend/absence"
 	"valkey/frontend/resp"
 	"valkey/internal/clock"
 )
@@ -16,6 +17,8 @@ type clientMemory struct {
 	// lent is the part of the field all that is shared rather than copied: values of the data set, and messages, that are
 	// being sent.
 	lent int
+	// absent is the part of the field all that absent clients hold. They do not count as evictable.
+	absent absentMemory
 	// queue is scratch space for EvictClients.
 	queue []*Client
 	// sending lists the clients that had output when last accounted, which may have been sent since.
@@ -52,6 +55,9 @@ func (m *clientMemory) drop(c *Client) {
 	if c.Counted {
 		m.evictable -= c.Memory
 	}
+	if a := c.absent; a != nil {
+		m.absent.set(&a.memory, absentMemory{pile: absence.Pile{SharedBytes: a.memory.pile.SharedBytes}})
+	}
 	c.Memory = 0
 	c.lent = 0
 	c.output = 0
@@ -62,8 +68,15 @@ func (m *clientMemory) drop(c *Client) {
 // Otherwise, if unevictable clients filled the limit, each new client would be closed at its first command and free
 // almost nothing.
 func (m *clientMemory) mustShrink(limit int) bool {
-	return m.all > limit && m.evictable > clientLimitMin
+	return m.mustShrinkPresent(limit) || m.mustShrinkAbsent(limit)
 }
+
+// mustShrinkPresent is mustShrink for the clients that are not absent, none of which goes for what the absent hold.
+func (m *clientMemory) mustShrinkPresent(limit int) bool {
+	return m.all-m.absent.all > limit && m.evictable > clientLimitMin
+}
+
+func (m *clientMemory) mustShrinkAbsent(limit int) bool { return m.all > limit && m.absent.all > 0 }
 
 // ClientMemory returns the total memory of all clients. It excludes the values that they are being sent, which count
 // for each client's limits but which the store counts for maxmemory. A shared message counts once.
@@ -185,7 +198,7 @@ func (f *Front) AccountMemory(c *Client) {
 		return
 	}
 	c.Memory = f.memoryOf(c)
-	c.Counted = !c.NoEvict && !c.IsReplica() && !c.Replays
+	c.Counted = !c.NoEvict && !c.IsReplica() && !c.Replays && c.absent == nil
 	c.lent = c.waitingBytes()
 	if c.Link != nil {
 		unsent := c.Link.Unsent()
@@ -198,6 +211,8 @@ func (f *Front) AccountMemory(c *Client) {
 	f.memory.lent += c.lent
 	if c.Counted {
 		f.memory.evictable += c.Memory
+	} else if c.absent != nil {
+		f.accountAbsent(c)
 	}
 }
 
@@ -251,19 +266,24 @@ func (f *Front) EvictClients() {
 	q := f.memory.queue[:0]
 	for c := range f.Clients.All {
 		f.AccountMemory(c)
-		if c.Counted && !c.CloseASAP {
+		if (c.Counted || c.absent != nil) && !c.CloseASAP {
 			q = append(q, c)
 		}
 	}
 	slices.SortFunc(q, func(a, b *Client) int { return b.Memory - a.Memory })
 	for _, c := range q {
-		if !f.memory.mustShrink(limit) {
-			break
+		if c.absent == nil && f.memory.mustShrinkPresent(limit) {
+			// Matched by operators' tools: "Evicting client: ", with the client's fields after it.
+			f.Host.Log(LogNotice, "Evicting client: "+f.ClientForLog(c))
+			f.Kill(c)
+			f.Stats.EvictedClients++
 		}
-		// Matched by operators' tools: "Evicting client: ", with the client's fields after it.
-		f.Host.Log(LogNotice, "Evicting client: "+f.ClientForLog(c))
-		f.Kill(c)
-		f.Stats.EvictedClients++
+	}
+	// The absent come second, since a client that exceeds the limit without them must not take them along.
+	for _, c := range q {
+		if c.absent != nil && f.memory.mustShrinkAbsent(limit) {
+			f.evictAbsentForMemory(c, "maxmemory-clients")
+		}
 	}
 	clear(q)
 	f.memory.queue = q[:0]

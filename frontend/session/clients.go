@@ -4,6 +4,7 @@ import (
 	"net/netip"
 
 	"valkey/configs"
+	"valkey/frontend/absence"
 	"valkey/frontend/acl"
 	"valkey/internal/hosts"
 )
@@ -35,13 +36,14 @@ func (f *Front) Reserve() func(remote string) int64 {
 
 // HasRoom reports whether another client may connect. Priority clients may use all of maxclients; other clients must
 // leave maxclients-reserved to them. emptyLinks is the number of multiplexed connections from front ports (proxies)
-// that carry no session; each counts as a client.
+// that carry no session; each counts as a client. Absent clients do not count; see [Front.ReviewAbsence].
 func (f *Front) HasRoom(priority bool, emptyLinks int) bool {
-	c, all := f.Config, int64(f.Clients.Len()+emptyLinks)
+	c := f.Config
+	all := int64(absence.Counted(f.Clients.Len()+emptyLinks, f.absentees.count, int(c.Maxclients)))
 	if all >= c.Maxclients {
 		return false
 	}
-	ordinary := all - int64(f.Clients.PriorityLen())
+	ordinary := all - int64(f.Clients.PriorityLen()-f.absentees.priority)
 	return priority || !c.PrioritySubnets.Any() || ordinary < c.Maxclients-c.MaxclientsReserved
 }
 
@@ -106,13 +108,20 @@ func (f *Front) Forget(c *Client) {
 	}
 	f.Clients.Remove(c)
 	f.memory.drop(c)
+	f.endAbsence(c)
 }
 
 // AgeSeconds returns how long ago a client connected, as a difference of whole seconds.
 func (f *Front) AgeSeconds(c *Client) int64 { return f.Now().SecondsSince(c.CreatedMs) }
 
 // IdleSeconds returns how long ago a client last sent or was sent anything, as a difference of whole seconds.
-func (f *Front) IdleSeconds(c *Client) int64 { return f.Now().SecondsSince(c.ActiveMs) }
+// Output for an absent client does not count as sent.
+func (f *Front) IdleSeconds(c *Client) int64 {
+	if c.absent != nil {
+		return f.Now().SecondsSince(c.absent.activeMs)
+	}
+	return f.Now().SecondsSince(c.ActiveMs)
+}
 
 // AccountClient updates a client's memory usage and checks its output limits, after its commands in a batch have run.
 func (f *Front) AccountClient(c *Client) {

@@ -87,6 +87,9 @@ func (f *Front) describe(b []byte, c *Client, name, user string) []byte {
 	if origin := c.Origin(); origin != "" {
 		text("origin=", origin)
 	}
+	if a := c.absent; a != nil { // Not a flag, since clients reject letters that they do not know.
+		num("absent=", f.Now().SecondsSince(a.sinceMs))
+	}
 	return b
 }
 

@@ -63,7 +63,8 @@ type Front struct {
 	// next is the client that ClientsCron visits next.
 	next *Client
 
-	draining []*Client
+	draining  []*Client
+	absentees absentees
 }
 
 // Owner is what a Front and the commands about clients need from the server that contains it.

@@ -143,7 +143,7 @@ func move[N int | int64 | uint64](to, from *N) {
 // Plain reports whether a client is in the simple request-reply state (no transaction, block, subscription, tracking
 // and so on), so that a Lane can serve it.
 func (c *Client) Plain() bool {
-	return c.Multi == nil && c.Block == nil && c.Tracking == nil && c.Replica == nil && !c.IsGuest &&
+	return c.Multi == nil && c.Block == nil && c.Tracking == nil && c.Replica == nil && !c.IsGuest && c.absent == nil &&
 		c.Reply == ReplyOn && !c.Replays && !c.IsMonitor && !c.CloseASAP && !c.CloseAfter && !c.Withholding() &&
 		c.Subs.Count() == 0 && (c.Kept == nil || c.Kept.Phase == KeptLive && c.Kept.DeadlineMs == 0 && !c.Kept.Exposed)
 }

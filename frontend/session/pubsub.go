@@ -302,6 +302,9 @@ func (f *Front) deliver(k Kind, t *topic, channel, message []byte) int {
 		switch {
 		case shared:
 			large[proto].pushTo(c)
+			if c.absent != nil { // The message counts against maxmemory at once, unless it is known to be theirs.
+				f.AccountMemory(c)
+			}
 		case fansOut:
 			c.pushPart(resp.Shared{Bytes: encoded[proto], Own: true})
 		default:

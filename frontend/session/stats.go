@@ -26,6 +26,7 @@ type Stats struct {
 	CompactNs               int64 // time spent on activedefrag
 	EvictedKeys             uint64
 	EvictedClients          uint64
+	EvictedAbsent           uint64 // absent sessions that have given way
 	EvictedScripts          uint64 // scripts evicted from EVAL's cache
 	EvictionExceeded        int64  // total ns spent above maxmemory
 	EvictionSinceNs         int64  // Clock.Monotonic when memory rose above maxmemory; 0 while below

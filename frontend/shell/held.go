@@ -107,6 +107,8 @@ func (k *Conns) follow(c *netloop.Conn, cl *session.Client) {
 		c.PushBack(cl.HasLeft() || cl.Block != nil && cl.Block.Droppable)
 	}
 	switch {
+	case cl.CloseASAP && cl.IsForsaken():
+		c.Forsake()
 	case cl.CloseASAP:
 		if cl.ClosedForMemory {
 			c.ResetOnClose()

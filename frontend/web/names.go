@@ -60,6 +60,7 @@ var exporterNames = map[string]string{
 	"expire_cycle_cpu_milliseconds":             "expire_cycle_cpu_time_ms_total",
 	"evicted_keys":                              "evicted_keys_total",
 	"evicted_clients":                           "evicted_clients_total",
+	"evicted_absent_clients":                    "evicted_absent_clients_total",
 	"evicted_scripts":                           "evicted_scripts_total",
 	"total_eviction_exceeded_time":              "eviction_exceeded_time_ms_total",
 	"current_eviction_exceeded_time":            "current_eviction_exceeded_time_ms",

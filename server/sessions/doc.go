@@ -13,5 +13,6 @@
 //   - A slow request (slowrequest.go) is one that has kept a primary busy until it was replaced. If its client repeats
 //     it on another connection, it is recognized by its content (slowcalls.go).
 //
-// A guest (guests.go) is a connection beyond maxclients that may turn out to be a returning session.
+// A guest (guests.go) is a connection beyond maxclients that may turn out to be a returning session. The sessions
+// of a link that is cut off are absent, and give way to other clients and to the data (absent.go).
 package sessions

@@ -35,6 +35,7 @@ func (k *Keeper) greet(conn *netloop.Conn, cl *session.Client, args [][]byte) bo
 	}
 	switch word := string(args[1]); {
 	case len(args) == 3 && word == keep.Link:
+		k.loop = conn.Loop()
 		return share(conn, cl, args[2])
 	case word != keep.New && word != keep.Resume:
 		return false

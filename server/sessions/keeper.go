@@ -3,6 +3,7 @@ package sessions
 import (
 	"math/rand/v2"
 
+	"valkey/frontend/netloop"
 	"valkey/frontend/session"
 	"valkey/frontend/shell"
 	"valkey/internal/clock"
@@ -50,6 +51,11 @@ type Keeper struct {
 	// next check.
 	parkedView   parkedView
 	parkedLookMs clock.Instant
+
+	// loop is any event loop of the server, or nil until a front port has made a link.
+	loop *netloop.Loop
+	// absenceReviewMs is the earliest time of the next review of who is absent.
+	absenceReviewMs clock.Instant
 
 	guests    guests
 	Protector Protector
@@ -109,6 +115,7 @@ func (k *Keeper) Step(nowMs clock.Instant) (nextMs clock.Instant) {
 	}
 	nextMs = waiting.Earlier(k.Protector.step(nowMs), k.refuseSilentGuests(nowMs))
 	nextMs = waiting.Earlier(nextMs, k.Protector.expireSlowCalls(nowMs, k.isReplica()))
+	nextMs = waiting.Earlier(nextMs, k.watchAbsent(nowMs))
 	return waiting.Earlier(nextMs, k.wakeParked(nowMs))
 }
 

@@ -283,7 +283,7 @@ func splitWords(s string) (words []string, err error) {
 
 // ownFields are the INFO fields that this server has and Valkey 9.1 lacks; notes.txt describes them.
 var ownFields = []string{
-	"fencing_epoch", "role_epoch", "replica_keeps_data_seconds", "acl_digest",
+	"fencing_epoch", "role_epoch", "replica_keeps_data_seconds", "acl_digest", "absent_clients", "evicted_absent_clients",
 	// The following fields come from Valkey 9.2.
 	"connected_priority_clients", "forkless_estimated_seconds_remaining", "hotkeys_last_window_duration_ms",
 	"hotkeys_last_window_samples", "last_successful_sync_duration_ms", "rdb_current_bgsave_type", "rdb_last_bgsave_type",

@@ -15,6 +15,7 @@ func (r *Reading) Clients() Section {
 var clientFields = []Field[*Reading]{
 	{"connected_clients", func(r *Reading) any { return r.Front.Clients.Len() - r.Extra.Replicas }},
 	{"connected_priority_clients", func(r *Reading) any { return r.Front.Clients.PriorityLen() }},
+	{"absent_clients", func(r *Reading) any { return r.Front.AbsentClients() }},
 	{"cluster_connections", func(r *Reading) any { return r.Extra.ClusterLinks }},
 	{"maxclients", func(r *Reading) any { return r.Config.Maxclients }},
 	{"client_recent_max_input_buffer", counted(func(n *census) int { return n.inputMax })},

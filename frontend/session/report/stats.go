@@ -47,6 +47,7 @@ var statsFields = []Field[*Reading]{
 	{"expire_cycle_cpu_milliseconds", func(r *Reading) any { return r.Stats.ExpireCycleCPUNs / 1e6 }},
 	{"evicted_keys", func(r *Reading) any { return r.Stats.EvictedKeys }},
 	{"evicted_clients", func(r *Reading) any { return r.Stats.EvictedClients }},
+	{"evicted_absent_clients", func(r *Reading) any { return r.Stats.EvictedAbsent }},
 	{"evicted_scripts", func(r *Reading) any { return r.Stats.EvictedScripts }},
 	{"total_eviction_exceeded_time", func(r *Reading) any {
 		return (time.Duration(r.Stats.EvictionExceeded) + r.Extra.AboveLimit).Milliseconds()

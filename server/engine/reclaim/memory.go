@@ -64,10 +64,11 @@ func (m *Memory) TLS() uint64 {
 // exempt returns the bytes that do not count against maxmemory. It leaves out two amounts that do not count either: TLS
 // buffers and observe.Memory.Streams.
 func (m *Memory) exempt() uint64 {
-	if m.staged == nil {
-		return m.beyondBacklog() + m.hiddenBytes()
+	n := m.beyondBacklog() + m.hiddenBytes() + uint64(m.front.AbsentBytes())
+	if m.staged != nil {
+		n += uint64(m.staged())
 	}
-	return m.beyondBacklog() + m.hiddenBytes() + uint64(m.staged())
+	return n
 }
 
 // Used is used_memory.
@@ -77,7 +78,8 @@ func (m *Memory) Used() uint64 {
 }
 
 // NotEvictable is the part of Used that does not count against maxmemory: what slow replicas and other receivers of
-// effects have yet to be sent. Evicting for it would lengthen their streams, and so evict more. See also SetStaged.
+// effects have yet to be sent. Evicting for it would lengthen their streams, and so evict more. See also SetStaged
+// and session.Front.AbsentBytes.
 func (m *Memory) NotEvictable() uint64 { return m.exempt() + m.observers.Memory().Streams + m.TLS() }
 
 // limited returns the bytes that count against maxmemory: Used minus NotEvictable.
