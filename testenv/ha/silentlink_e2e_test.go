@@ -8,6 +8,7 @@ import (
 	"net"
 	"regexp"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 
@@ -34,10 +35,12 @@ func serveEach(t *testing.T, handle func(net.Conn)) (address string) {
 }
 
 // forgetfulProxy forwards to a server, but never the end of a connection. Raising up or down makes the present
-// connections discard that direction. While dropsLarge is set, so does a packet's worth of bytes.
+// connections discard that direction. While dropsLarge is set, so does a packet's worth of bytes. While outage is
+// locked, all bytes are delayed.
 type forgetfulProxy struct {
 	up, down   atomic.Int64
 	dropsLarge atomic.Bool
+	outage     sync.RWMutex
 }
 
 const packetBytes = 1500
@@ -50,9 +53,11 @@ func (p *forgetfulProxy) start(t *testing.T, server string) (address string) {
 			if n >= packetBytes && p.dropsLarge.Load() {
 				born = -1
 			}
+			p.outage.RLock()
 			if era.Load() == born {
 				_, _ = to.Write(buf[:n]) // A failure is one more silence.
 			}
+			p.outage.RUnlock()
 		}
 	}
 	return serveEach(t, func(near net.Conn) {
@@ -112,6 +117,22 @@ func TestDeadLinkKeepsNoClientThatHasLeft(t *testing.T) {
 	proxy.down.Add(1)
 	worker.Close()
 	says(t, server, "\nblocked_clients:0", "INFO", "clients")
+}
+
+func TestAbandonedWriteDoesNotRunAfterAnOutage(t *testing.T) {
+	t.Parallel()
+	server := &ha.Node{Name: "server", Addr: testenv.Start(t).Addr}
+	var proxy forgetfulProxy
+	f := keptFleet{t: t, front: frontBehind(t, proxy.start(t, server.Addr))}
+	leaver, stayer := f.connect("PING => PONG"), f.connect("PING => PONG")
+	proxy.outage.Lock()
+	leaver.play("SET state pending")
+	stayer.play("INCR n")
+	leaver.Close()
+	says(t, server, "absent_clients:2", "INFO", "clients")
+	says(t, server, "OK", "SET", "state", "paid")
+	proxy.outage.Unlock()
+	stayer.play("=> 1", "GET state => paid")
 }
 
 // Without strict mode no session has a recovery point, so each continues only if its stream migrates.
