@@ -3,6 +3,8 @@ package sim
 import (
 	"cmp"
 	"math"
+	"regexp"
+	"strconv"
 	"testing"
 )
 
@@ -61,26 +63,31 @@ const (
 	// falseAlarms is the chance that a range of seeds fails, for an exemption whose true share equals its ceiling.
 	falseAlarms = 1e-4
 
-	// A ceiling of highCeiling percent or more, plus the slack for chance, would allow all seeds of a short run. So a run
-	// that exceeds it goes on to decisiveSeeds, where the usual share is so far below the ceiling that it needs no slack.
-	highCeiling   = 70
+	// The slack for chance would let a short run exceed a ceiling many times over, or allow all of its seeds. So a run
+	// that exceeds one goes on until it no longer does, or to decisiveSeeds. Only there can it fail, so looking after each
+	// seed adds no false alarms.
 	decisiveSeeds = 60
+	// At decisiveSeeds, the usual share is so far below a ceiling of highCeiling percent or more that it needs no slack.
+	highCeiling = 70
 	// replaySeedsMax is the longest run that never goes on, since it is made to read particular seeds.
 	replaySeedsMax = 5
 )
 
-// needsMoreSeeds reports whether a run of n seeds is above a high ceiling, and too short to blame more than chance.
+// needsMoreSeeds reports whether a run of n seeds is above a ceiling, and too short to blame more than chance. Plain
+// fleets need no more, since `make sim` runs enough of them. Neither does a single use, which nearly every run has.
 func needsMoreSeeds(m mix, uses map[exemption]int, n int) bool {
-	if m == customMix || n <= replaySeedsMax || n >= decisiveSeeds {
+	if m == plainMix || m == customMix || n <= replaySeedsMax || n >= decisiveSeeds {
 		return false
 	}
 	for e, used := range uses {
-		if ceiling := ceilings[e][m]; ceiling >= highCeiling && 100*used > ceiling*n {
+		if used > 1 && 100*used > ceilingOf(m, e)*n {
 			return true
 		}
 	}
 	return false
 }
+
+func ceilingOf(m mix, e exemption) int { return cmp.Or(ceilings[e][m], rareCeiling) }
 
 // usesMax returns how many of n seeds may need an exemption. It is a quantile of the binomial distribution, so a short
 // run gets the slack that chance requires, and a long one is held close to the ceiling.
@@ -88,7 +95,7 @@ func usesMax(m mix, e exemption, n int) int {
 	if m == customMix {
 		return n
 	}
-	ceiling := cmp.Or(ceilings[e][m], rareCeiling)
+	ceiling := ceilingOf(m, e)
 	if ceiling >= highCeiling && n >= decisiveSeeds {
 		return n * ceiling / 100
 	}
@@ -113,9 +120,34 @@ func TestCeilingsFitTheLengthOfTheRun(t *testing.T) {
 	}
 }
 
-func TestEveryCeilingCanFailAShortRun(t *testing.T) {
-	const shortest = 13 // `make sim` runs this many fleets with kept sessions.
+// numberIn returns the number in the first group of a pattern, which a file must match.
+func numberIn(t *testing.T, file, pattern string) int {
+	t.Helper()
+	match := regexp.MustCompile(pattern).FindStringSubmatch(read(t, file))
+	if match == nil {
+		t.Fatalf("%s has nothing like %s", file, pattern)
+	}
+	n, err := strconv.Atoi(match[1])
+	if err != nil {
+		t.Fatal(err)
+	}
+	return n
+}
+
+// seedsOfCI returns how many fleets of a mix CI simulates for each change.
+func seedsOfCI(t *testing.T, m mix) int {
+	t.Helper()
+	flags := map[mix]string{operatedMix: " -operated", keptMix: " -kept"}
+	all := numberIn(t, "../../.ci/run", `make sim SEED=1 SEEDS="\$\(\$full && echo \d+ \|\| echo (\d+)\)"`)
+	oneIn := numberIn(t, "../../Makefile", `\n\t\$\(call fleets,(\d+)\)`+flags[m]+`\n`)
+	return (all + oneIn - 1) / oneIn
+}
+
+func TestEveryCeilingBitesInCI(t *testing.T) {
+	// A share must fail if it is this many points above its ceiling.
+	const excess, excessOverHigh = 30, 10
 	for m := range customMix {
+		shortest := seedsOfCI(t, m)
 		for _, e := range exemptions {
 			fails := func(percent int) bool {
 				n := shortest
@@ -124,8 +156,16 @@ func TestEveryCeilingCanFailAShortRun(t *testing.T) {
 				}
 				return n*percent/100 > usesMax(m, e, n)
 			}
-			if ceiling := ceilings[e][m]; fails(ceiling) || !fails(100) || ceiling >= highCeiling && !fails(ceiling+10) {
-				t.Errorf("mix %d: a short run misjudges %s, whose ceiling is %d%%", m, e, ceiling)
+			ceiling := ceilingOf(m, e)
+			tooMany := ceiling + excess
+			if ceiling >= highCeiling {
+				tooMany = ceiling + excessOverHigh
+			}
+			for percent, want := range map[int]bool{ceiling: false, tooMany: true, 100: true} {
+				if fails(percent) != want {
+					t.Errorf("mix %d, %d seeds: a share of %d%% for %s, whose ceiling is %d%%, fails: %t",
+						m, shortest, percent, e, ceiling, !want)
+				}
 			}
 		}
 	}

@@ -223,7 +223,8 @@
 // Beyond that, the table lists all the situations in which a check tolerates a violation, each with the checks that it
 // applies to. A run prints in how many seeds each was needed, and -deny disables any one of them. None excuses the loss
 // of an acknowledged write unless FORCE was used, strict mode was off, disks were restored from snapshots or every copy
-// was destroyed. A run fails if it needs an exemption much more often than usual (ceilings_test.go).
+// was destroyed. A run fails if it needs an exemption much more often than usual (ceilings_test.go). A short
+// run of operated or kept fleets that looks like that goes on, up to 60 seeds, until chance is ruled out.
 //
 //	data-gone         no-stall: no candidate holds the primary's data; stock would promote one and lose the data
 //	unproven-copy     no-stall, best-candidate: the replica has the data, but reports no replication id that the group
