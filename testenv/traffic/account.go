@@ -8,7 +8,7 @@ import (
 )
 
 // Account checks one client by its own reports, and so relies on no statistics of the fleet. The client makes one call
-// at a time, which either increments a counter or sends the call's number to a consumer. Any goroutine may use it.
+// at a time, which increments a counter, writes the call's number, or sends it to a consumer. Any goroutine may use it.
 type Account struct {
 	mu      sync.Mutex
 	outcome Outcome
@@ -20,11 +20,15 @@ type Account struct {
 	counter int
 	// due has the numbers that were acknowledged and have yet to arrive.
 	due, received map[int]bool
+	// abandoned has the writes that got no reply, of those before the call served.
+	abandoned map[int]bool
 }
 
 // NewAccount returns the account of a client whose counter, if it has one, is 0.
 func NewAccount(client string) *Account {
-	return &Account{outcome: Outcome{Client: client}, due: map[int]bool{}, received: map[int]bool{}}
+	return &Account{
+		outcome: Outcome{Client: client}, due: map[int]bool{}, received: map[int]bool{}, abandoned: map[int]bool{},
+	}
 }
 
 // Begin records the start of a call, and returns its number. A call that is sent again is still one call.
@@ -46,6 +50,26 @@ func (a *Account) Counted(value int) {
 	a.outcome.Lost += max(least-value, 0)
 	a.outcome.Doubled += max(value-most, 0)
 	a.counter = value
+	a.serve(call)
+}
+
+// Replaced records the reply to the current call, which has written its number over the value old, or over none if
+// that is 0. That may be the last acknowledged number, or one that was given up since.
+func (a *Account) Replaced(old int) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	call := len(a.starts)
+	switch {
+	case a.abandoned[old]:
+		a.outcome.Late++
+	case old < a.served:
+		a.outcome.Lost++
+	case old >= call:
+		a.outcome.Doubled++
+	}
+	for unanswered := a.served + 1; unanswered < call; unanswered++ {
+		a.abandoned[unanswered] = true
+	}
 	a.serve(call)
 }
 

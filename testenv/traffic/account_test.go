@@ -39,3 +39,25 @@ func TestAccount(t *testing.T) {
 		})
 	}
 }
+
+func TestReplacedValuesAreJudged(t *testing.T) {
+	// Calls 1, 3 and 4 are acknowledged, and 2 and 5 given up. Call 6 then replaces each of these values.
+	for old, want := range map[int][3]int{
+		0: {1, 0, 0}, 2: {0, 1, 0}, 3: {1, 0, 0}, 4: {0, 0, 0}, 5: {0, 0, 0}, 6: {0, 0, 1},
+	} {
+		account := NewAccount("a writer")
+		account.Begin()
+		account.Replaced(0)
+		account.Begin()
+		account.Begin()
+		account.Replaced(1)
+		account.Begin()
+		account.Replaced(3)
+		account.Begin()
+		account.Begin()
+		account.Replaced(old)
+		if o := account.Outcome(); [3]int{o.Lost, o.Late, o.Doubled} != want || o.Flawless() != (want == [3]int{}) {
+			t.Errorf("over %d: got %+v, want lost, late and doubled to be %v", old, o, want)
+		}
+	}
+}
