@@ -24,6 +24,11 @@ var socketOwner = regexp.MustCompile(`pid=(\d+)`)
 // Connections returns the host's established connections.
 func (h *Host) Connections() ([]Socket, error) { return h.sockets("established") }
 
+// ConnectionsTo returns those that lead to a port of any peer.
+func (h *Host) ConnectionsTo(port int) ([]Socket, error) {
+	return h.sockets("established", "dport", strconv.Itoa(port))
+}
+
 // Listeners returns the sockets that listen on a port of the host.
 func (h *Host) Listeners(port int) ([]Socket, error) {
 	return h.sockets("listening", "sport", strconv.Itoa(port))
@@ -71,10 +76,12 @@ func (h *Host) DropFlows(connections []Socket) error {
 	if len(connections) == 0 {
 		return errors.New(h.Name + " has no such connection to drop")
 	}
+	// With a rule for each of thousands of connections, the filter itself would slow the host.
+	var set []string
 	for _, c := range connections {
-		rule := fmt.Sprintf("ip saddr %v tcp sport %d tcp dport %d drop;", c.Peer.Addr(), c.Peer.Port(), c.Local.Port())
-		h.drops = append(h.drops, rule)
+		set = append(set, fmt.Sprintf("%v . %d . %d", c.Peer.Addr(), c.Peer.Port(), c.Local.Port()))
 	}
+	h.drops = append(h.drops, "ip saddr . tcp sport . tcp dport { "+strings.Join(set, ", ")+" } drop;")
 	return h.filter()
 }
 
