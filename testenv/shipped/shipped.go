@@ -23,6 +23,8 @@ const (
 	exactlyOnce   = "configs/exactly-once/"
 	// sampleName is what the files call the primary.
 	sampleName = "mymaster"
+	// recoveriesInWait is how many recovery times the manual adds to down-after-milliseconds for a front port's wait.
+	recoveriesInWait = 10
 )
 
 var (
@@ -41,6 +43,8 @@ type Files struct {
 	FrontOptions []string
 	// RecoveryTime is the longest pause that the option promises.
 	RecoveryTime time.Duration
+	// Wait is how long a front port then lets a client wait for a primary.
+	Wait time.Duration
 
 	// timeouts and recovery are a sentinel's lines about the primary sampleName.
 	timeouts, recovery string
@@ -73,12 +77,15 @@ func Read(root string) (Files, error) {
 		recovery:     r.find(exactlyOnce+"sentinel.conf", `(?s)(.+)`),
 	}
 	milliseconds := r.find(exactlyOnce+"sentinel.conf", `sentinel recover-within-milliseconds \S+ (\d+)`)
+	downAfter := r.find(roleVariables, `  down-after-milliseconds: (\d+)`)
 	if r.err != nil {
 		return Files{}, fmt.Errorf("read the shipped files: %w", r.err)
 	}
-	var err error
-	f.RecoveryTime, err = time.ParseDuration(milliseconds + "ms")
-	return f, err
+	recoveryTime, err1 := time.ParseDuration(milliseconds + "ms")
+	detection, err2 := time.ParseDuration(downAfter + "ms")
+	f.RecoveryTime = recoveryTime
+	f.Wait = detection + recoveriesInWait*recoveryTime
+	return f, errors.Join(err1, err2)
 }
 
 // reader collects its errors in err.

@@ -31,6 +31,9 @@ func TestCurrent(t *testing.T) {
 	if f.RecoveryTime != 1500*time.Millisecond {
 		t.Errorf("the recovery time is %v", f.RecoveryTime)
 	}
+	if f.Wait != 20*time.Second {
+		t.Errorf("the wait is %v", f.Wait)
+	}
 }
 
 func TestReadNamesAMissingFile(t *testing.T) {
