@@ -34,6 +34,8 @@ const (
 	slowPace  = 200 * time.Millisecond
 	// advisedTimeout is the wait for a reply that the guide advises.
 	advisedTimeout = 5 * time.Second
+	// arrivalMax is how long a job or message may stay away, after later ones, before it counts as lost.
+	arrivalMax = 3 * time.Second
 	// never turns a timeout, or the retries, of go-redis off.
 	never = -1
 
@@ -59,7 +61,7 @@ var (
 // startClients returns when all are served. The caller must stop the application even after an error.
 func (s *site) startClients(ctx context.Context) (*traffic.Application, error) {
 	a := traffic.NewApplication(ctx, quickPace)
-	a.ArrivalMax = 3 * time.Second
+	a.ArrivalMax = arrivalMax
 	for _, m := range []*machine{s.application, s.producers} {
 		probe := s.connect(m, timed)
 		err := testenv.Poll(ctx, testenv.Patience, func() error { return probe.Set(ctx, "probe", 1, 0).Err() })
@@ -91,7 +93,7 @@ func (s *site) connect(m *machine, h habit) *redis.Client {
 		return s.connectBySentinels(m, h)
 	}
 	return redis.NewClient(&redis.Options{
-		Addr: fmt.Sprint("127.0.0.1:", frontPort), Password: password, Dialer: s.dialer(m),
+		Addr: fmt.Sprint(loopback, ":", frontPort), Password: password, Dialer: s.dialer(m),
 		ReadTimeout: h.timeout, WriteTimeout: h.timeout, MaxRetries: h.retries, ConnMaxLifetime: h.connectionLife,
 	})
 }

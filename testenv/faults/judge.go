@@ -15,7 +15,7 @@ import (
 // harm is a kind of finding.
 type harm string
 
-// A client can suffer the first four, the fleet the next five, and the archive an outage or the last three.
+// [possibleFindings] says who can suffer which.
 const (
 	lost      harm = "lost"
 	doubled   harm = "doubled"
@@ -29,12 +29,22 @@ const (
 	gap       harm = "gap"
 	wrong     harm = "wrong"
 	overwrite harm = "overwrite"
+	collector harm = "collector-crash"
+	trapped   harm = "trapped"
+	late      harm = "late"
+	refused   harm = "refused"
+	links     harm = "links"
+	costlier  harm = "cost"
 )
+
+// isTime reports whether the harm's amount is a duration.
+func (h harm) isTime() bool { return h == paused || h == trapped || h == refused }
 
 // These stand in a finding in place of a client.
 const (
 	theFleet   = "fleet"
 	theArchive = "archive"
+	theCrowd   = "crowd"
 )
 
 const (
@@ -55,32 +65,39 @@ var outOfMemory = regexp.MustCompile(`fatal error: .*(out of memory|cannot alloc
 
 // finding is one reason for which a cell fails.
 type finding struct {
-	who    string
-	harm   harm
+	who  string
+	harm harm
+	// amount is a count, a [time.Duration], or for a cost the hundredths of a core.
+	amount int64
 	detail string
 }
 
 func (f finding) name() string   { return f.who + "/" + string(f.harm) }
 func (f finding) String() string { return f.name() + ": " + f.detail }
 
-// findingNames returns every name that a finding can have.
-func findingNames() (names []string) {
+// possibleFindings returns a finding of every name.
+func possibleFindings() (all []finding) {
 	add := func(who string, harms ...harm) {
 		for _, h := range harms {
-			names = append(names, finding{who: who, harm: h}.name())
+			all = append(all, finding{who: who, harm: h})
 		}
 	}
 	for _, client := range clientNames {
 		add(client, lost, doubled, failed, paused)
 	}
-	add(theFleet, notWhole, outage, trace, exit, chain)
+	for _, client := range roamerNames {
+		add(client, lost, doubled, failed, paused, trapped)
+	}
+	add(roamingWriter, late)
+	add(theCrowd, failed, refused, links, costlier)
+	add(theFleet, notWhole, outage, trace, collector, exit, chain)
 	add(theArchive, outage, gap, wrong, overwrite)
-	return names
+	return all
 }
 
 // isFinal reports whether no stall of this machine can explain the finding.
 func (f finding) isFinal() bool {
-	return slices.Contains([]harm{lost, doubled, trace, exit, gap, wrong, overwrite}, f.harm)
+	return slices.Contains([]harm{lost, doubled, late, links, trace, collector, exit, gap, wrong, overwrite}, f.harm)
 }
 
 func (r result) stalled() bool { return r.Stall > lab.StallMax }
@@ -93,41 +110,53 @@ type allowance struct {
 
 const unlimited = 1 << 62
 
-// judge knows the recovery time, which is the promised pause, and the margin of a compared one.
-type judge struct{ recoveryTime time.Duration }
+type judge struct {
+	// recoveryTime is the promised pause, and the margin of a compared one.
+	recoveryTime time.Duration
+	// wait is how long a front port without a primary may hold a client of another machine.
+	wait time.Duration
+}
 
 // broken returns the promises that a result breaks.
 func (j judge) broken(c cell, r result) (found []finding) {
 	for _, o := range r.Clients {
 		found = append(found, j.promised(c, o).exceededBy(o, func(harm) string { return "" })...)
 	}
-	add := func(h harm, details ...string) {
-		for _, detail := range details {
-			if detail != "" && (c.fault.name != noMemory || !outOfMemory.MatchString(detail)) {
-				found = append(found, finding{theFleet, h, detail})
-			}
+	found = append(found, j.breaches(c, r)...)
+	add := func(who string, h harm, details ...string) {
+		if len(details) > 0 && details[0] != "" {
+			found = append(found, finding{who, h, int64(len(details)), details[0]})
 		}
 	}
-	add(notWhole, r.NotWhole)
-	add(outage, r.Outage)
-	add(trace, r.Traces...)
-	add(exit, r.Exits...)
-	if r.Failovers > 1 {
-		add(chain, fmt.Sprint(r.Failovers, " failovers"))
+	traces, collectorCrashes := sortTraces(c, r.Traces)
+	add(theFleet, notWhole, r.NotWhole)
+	add(theFleet, outage, r.Outage)
+	add(theFleet, trace, traces...)
+	add(theFleet, collector, collectorCrashes...)
+	add(theFleet, exit, r.Exits...)
+	if r.Failovers > c.failoversMax() {
+		found = append(found, finding{theFleet, chain, int64(r.Failovers), fmt.Sprint(r.Failovers, " failovers")})
 	}
-	if r.Restores.Outage != "" {
-		found = append(found, finding{theArchive, outage, r.Restores.Outage})
+	add(theArchive, outage, r.Restores.Outage)
+	if !r.Restores.AllRestarted {
+		add(theArchive, gap, r.Restores.Refused...)
 	}
-	if len(r.Restores.Refused) > 0 && !r.Restores.AllRestarted {
-		found = append(found, finding{theArchive, gap, r.Restores.Refused[0]})
-	}
-	if len(r.Restores.Overwritten) > 0 {
-		found = append(found, finding{theArchive, overwrite, r.Restores.Overwritten[0]})
-	}
-	if len(r.Restores.Wrong) > 0 {
-		found = append(found, finding{theArchive, wrong, r.Restores.Wrong[0]})
-	}
+	add(theArchive, overwrite, r.Restores.Overwritten...)
+	add(theArchive, wrong, r.Restores.Wrong...)
 	return found
+}
+
+// sortTraces sets the collector's crashes apart, and drops the ends that a refusal of memory explains.
+func sortTraces(c cell, all []string) (traces, collectorCrashes []string) {
+	for _, text := range all {
+		switch {
+		case isCollectorCrash(text):
+			collectorCrashes = append(collectorCrashes, text)
+		case c.fault.name != noMemory || !outOfMemory.MatchString(text):
+			traces = append(traces, text)
+		}
+	}
+	return traces, collectorCrashes
 }
 
 func (j judge) promised(c cell, o traffic.Outcome) allowance {
@@ -181,15 +210,15 @@ func (j judge) worse(r result, reference string, theirs []result) (found []findi
 }
 
 func (a allowance) exceededBy(o traffic.Outcome, remark func(harm) string) (found []finding) {
-	add := func(h harm, exceeded bool) {
-		if exceeded {
-			found = append(found, finding{o.Client, h, figure(o, h) + remark(h)})
+	add := func(h harm, amount, allowed int64) {
+		if amount > allowed {
+			found = append(found, finding{o.Client, h, amount, figure(o, h) + remark(h)})
 		}
 	}
-	add(lost, o.Lost > a.lost)
-	add(doubled, o.Doubled > a.doubled)
-	add(failed, len(o.Errors) > a.errors)
-	add(paused, o.Pause > a.pause)
+	add(lost, int64(o.Lost), int64(a.lost))
+	add(doubled, int64(o.Doubled), int64(a.doubled))
+	add(failed, int64(len(o.Errors)), int64(a.errors))
+	add(paused, int64(o.Pause), int64(a.pause))
 	return found
 }
 

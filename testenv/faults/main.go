@@ -1,8 +1,9 @@
 // Faults tries the shipped fleet under every single fault, beside stock Valkey and the last release. README.md has the
 // table and its rules.
 //
-// table.go lists the cells, and strikes.go their faults. trial.go runs one cell on the machines of site.go, under the
-// clients of clients.go. judge.go finds what is wrong with a result, and verdict.go decides about the cell.
+// table.go and scenarios.go list the cells, and strikes.go their faults. trial.go runs one cell on the machines of
+// site.go, under the clients of clients.go, roamers.go and crowd.go. judge.go and contract.go find what is wrong with a
+// result, and verdict.go decides about the cell.
 package main
 
 import (
@@ -100,7 +101,7 @@ func run(ctx context.Context, o options) error {
 func newExaminer(ctx context.Context, o options) (examiner, error) {
 	files, err1 := shipped.Current()
 	known, err2 := parseKnown(knownText)
-	e := examiner{judge: judge{files.RecoveryTime}, known: known, references: map[string]source{}}
+	e := examiner{judge: judge{files.RecoveryTime, files.Wait}, known: known, references: map[string]source{}}
 	if err := errors.Join(err1, err2); err != nil {
 		return e, err
 	}

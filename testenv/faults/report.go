@@ -39,6 +39,18 @@ func (v verdict) summary(subject string) string {
 	text := fmt.Sprintf("pause %.2f s (%s), %d errors, %d lost, %d doubled; %d failovers; %s; noticed by %s",
 		sum.Pause.Seconds(), sum.Client, len(sum.Errors), sum.Lost, sum.Doubled, r.Failovers, whole,
 		cmp.Or(strings.Join(r.Noticed, " and "), "nothing"))
+	if len(r.Roamers) > 0 {
+		sum := traffic.Sum(r.Roamers...)
+		text += fmt.Sprintf("; roamers: pause %.2f s (%s), %d errors, %d lost, %d doubled, %d late",
+			sum.Pause.Seconds(), sum.Client, len(sum.Errors), sum.Lost, sum.Doubled, sum.Late)
+	}
+	switch crowd := r.Crowd; v.cell.fault.crowd {
+	case noCrowd:
+	case idleCrowd:
+		text += fmt.Sprintf("; crowd: %v before, %v after, up to %d links", crowd.Before, crowd.After, crowd.LinksMax)
+	case movingCrowd:
+		text += fmt.Sprintf("; the crowd's move ended after %.1f s", crowd.Moved.Seconds())
+	}
 	if got := r.Restores; got.Tried > 0 {
 		text += fmt.Sprintf("; of %d archived seconds %d in a gap, %d wrong", got.Tried, len(got.Refused), len(got.Wrong))
 	}
@@ -48,7 +60,7 @@ func (v verdict) summary(subject string) string {
 // reasons says why the cell fails.
 func (v verdict) reasons() (reasons []string) {
 	for _, f := range v.unlisted {
-		reasons = append(reasons, f.String())
+		reasons = append(reasons, f.String()+v.known.remarkOn(f))
 	}
 	for _, k := range v.absent {
 		reasons = append(reasons, fmt.Sprintf("%s did not show; take it out of known.txt:%d, and of any other line of %s",

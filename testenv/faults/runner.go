@@ -16,7 +16,8 @@ var trialSources = []string{
 	"testenv/lab/*.go", "testenv/traffic/*.go", "testenv/faults/checks.go", "testenv/faults/clients.go",
 	"testenv/faults/machine.go", "testenv/faults/site.go", "testenv/faults/start.go", "testenv/faults/strikes.go",
 	"testenv/faults/table.go", "testenv/faults/trial.go", "testenv/faults/ballast.go", "testenv/faults/archive.go",
-	"testenv/faults/journal.go",
+	"testenv/faults/journal.go", "testenv/faults/scenarios.go", "testenv/faults/roamers.go", "testenv/faults/crowd.go",
+	"testenv/faults/cost.go", "testenv/faults/traces.go",
 }
 
 // runner tries one subject, and caches the results for as long as its programs, its settings and the trials stay the

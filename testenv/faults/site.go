@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -20,6 +21,7 @@ const (
 	sentinelPort = 26379
 	frontPort    = 6400
 	password     = "secret"
+	loopback     = "127.0.0.1"
 
 	// The sizes follow the guide: a third more memory than maxmemory, and a disk for five times the data and an hour of
 	// writes.
@@ -42,6 +44,10 @@ type site struct {
 	// names is empty unless the fleet goes by name.
 	names lab.NameServers
 	view  ha.Fleet
+	// primaryAt is the index in fleet of the machine that had the primary before the latest strike.
+	primaryAt atomic.Int32
+	// struck has the machines of all strikes so far.
+	struck []*machine
 	// images is the folder of the disks' images.
 	images   string
 	cleanups []func() error
@@ -78,8 +84,7 @@ func (s *site) build(dir string) (err error) {
 		}
 	}
 	if !s.subject.isStock() {
-		s.installFrontPort(s.application)
-		s.installFrontPort(s.producers)
+		s.installFrontPorts()
 	}
 	if s.cell.fault.byName {
 		return s.startNameServers()
@@ -168,11 +173,22 @@ func (s *site) sentinelConfig(m *machine) string {
 	return text
 }
 
-func (s *site) installFrontPort(m *machine) {
-	m.front = m.NewService("front", s.subject.program("sentinel"), "front", "--name", ha.Name,
+func (s *site) installFrontPorts() {
+	s.installFrontPort(s.application, loopback)
+	s.installFrontPort(s.producers, loopback)
+	if s.cell.usesFleetFronts() {
+		for _, m := range s.fleet {
+			s.installFrontPort(m, m.IP.String())
+		}
+	}
+}
+
+// installFrontPort gives each a folder, or it would start from what the front ports of other sites have learned.
+func (s *site) installFrontPort(m *machine, bind string) {
+	m.front = m.NewService("front", s.subject.program("sentinel"), "front", "--name", ha.Name, "--bind", bind,
 		"--port", fmt.Sprint(frontPort), "--sentinels", strings.Join(s.view.SentinelAddrs(), ","))
 	m.front.Command = append(m.front.Command, s.subject.frontOptions...)
-	m.front.Env = append(os.Environ(), "VALKEY_FRONT_SENTINEL_AUTH="+password)
+	m.front.Env = append(os.Environ(), "VALKEY_FRONT_SENTINEL_AUTH="+password, "STATE_DIRECTORY="+m.Dir)
 }
 
 func (s *site) startNameServers() (err error) {

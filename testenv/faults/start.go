@@ -36,7 +36,10 @@ func (s *site) start(ctx context.Context) error {
 			return err
 		}
 	}
-	return lab.Each([]*machine{s.application, s.producers}, (*machine).start)
+	if err := lab.Each([]*machine{s.application, s.producers}, (*machine).start); err != nil {
+		return err
+	}
+	return s.awaitFleetFronts(ctx)
 }
 
 // arrange returns an error until the fleet is whole, and the roles are where [site.target] expects them. The leader

@@ -22,9 +22,11 @@ type target struct {
 	peer *machine
 }
 
-// target counts on the roles that [site.start] has given out.
+// target counts on the roles that [site.start] has given out, and follows the primary from one strike to the next.
 func (s *site) target(p place) target {
-	first, second, third := s.fleet[0], s.fleet[1], s.fleet[2]
+	at := int(s.primaryAt.Load())
+	turned := slices.Concat(s.fleet[at:], s.fleet[:at])
+	first, second, third := turned[0], turned[1], turned[2]
 	return map[place]target{
 		primary:     {s, []*machine{first}, []*lab.Service{first.server}, second},
 		replica:     {s, []*machine{second}, []*lab.Service{second.server}, third},
@@ -111,6 +113,13 @@ func dropOneInFive(from, to []*lab.Host) error { return lab.DropShare(from, to, 
 // onLinks filters what each struck machine sends to all other hosts.
 func onLinks(f filter) func(target) (lab.Repair, error) {
 	return func(t target) (lab.Repair, error) { return t.site.bridge.Heal, f(hostsOf(t.machines...), t.site.hosts) }
+}
+
+// withinFleet filters only what the struck machine sends to the fleet's other machines, so that clients still reach it.
+func withinFleet(f filter) func(target) (lab.Repair, error) {
+	return func(t target) (lab.Repair, error) {
+		return t.site.bridge.Heal, f(hostsOf(t.machines...), hostsOf(t.site.fleet...))
+	}
 }
 
 func cutFromPeer(t target) (lab.Repair, error) {

@@ -47,6 +47,14 @@ type fault struct {
 	leavesAPath bool
 	// isOutage says that the fault parts a struck application from the primary, and also lasts for longOutage there.
 	isOutage bool
+
+	// lengths replaces the usual ones.
+	lengths []time.Duration
+	// times is how often the fault comes, if that is more than once.
+	times int
+	// hasRoamers adds the clients of roamers.go. strandsRoamers says that their front port loses its way to a primary.
+	hasRoamers, strandsRoamers bool
+	crowd                      crowdKind
 }
 
 const (
@@ -54,7 +62,9 @@ const (
 	powerCut = "power-cut"
 )
 
-var faults = []*fault{
+var faults = slices.Concat(singleFaults, scenarios)
+
+var singleFaults = []*fault{
 	{name: "killed", places: everywhere, strike: kill, ofProcess: true},
 	{name: "frozen", places: everywhere, strike: onProcesses(lab.Freeze), ofProcess: true, isOutage: true},
 	{name: "starved", places: everywhere, strike: onProcesses(lab.Starve), ofProcess: true},
@@ -92,8 +102,23 @@ func (c cell) String() string {
 
 func (c cell) fileName() string { return strings.ReplaceAll(c.String(), "/", "_") }
 
-// strikesFrontPort reports whether the cell strikes a process that stock does not have.
-func (c cell) strikesFrontPort() bool { return c.fault.ofProcess && c.place == application }
+// isBeyondStock reports whether the cell strikes or crowds a front port, which stock does not have.
+func (c cell) isBeyondStock() bool {
+	return c.fault.ofProcess && c.place == application || c.fault.crowd != noCrowd
+}
+
+// usesFleetFronts reports whether any client uses the front ports on the fleet's machines.
+func (c cell) usesFleetFronts() bool { return c.fault.hasRoamers || c.fault.crowd == movingCrowd }
+
+func (c cell) strikes() int { return max(c.fault.times, 1) }
+
+// failoversMax allows one for each strike. A crowd's faults spare the primary, which must then keep its role.
+func (c cell) failoversMax() int {
+	if c.fault.crowd != noCrowd {
+		return 0
+	}
+	return c.strikes()
+}
 
 // isOnlyAPause reports whether the guide promises that to the clients of a front port.
 func (c cell) isOnlyAPause() bool {
@@ -106,13 +131,20 @@ func (c cell) serverLines() string {
 	if c.fault.name == powerCut && c.place == allServers {
 		lines += "appendfsync always\n" // The guide promises nothing about the last second without it.
 	}
+	if c.fault.crowd == movingCrowd {
+		lines += fmt.Sprintf("maxclients %d\n", smallMaxclients) // A few hundred connections then nearly fill it.
+	}
 	return lines
 }
 
 func table() (cells []cell) {
 	for _, f := range faults {
+		own := f.lengths
+		if own == nil {
+			own = lengths
+		}
 		for _, p := range f.places {
-			for _, length := range lengths {
+			for _, length := range own {
 				cells = append(cells, cell{f, p, length})
 			}
 			if f.isOutage && p == application {

@@ -28,8 +28,11 @@ func TestKnownFailures(t *testing.T) {
 		t.Error(err)
 	}
 	for _, text := range []string{
-		"\nalways cut */lost", "a:\noften cut */lost", "a:\nalways cut", "a:\nalways cot */lost",
-		"a:\nsometimes cut gatway/lost", "\ufeff# a comment\r\nalways", "a:\nalways cut # */lost",
+		"\nalways cut */lost<=1", "a:\noften cut */lost<=1", "a:\nalways cut", "a:\nalways cot */lost<=1",
+		"a:\nsometimes cut gatway/lost<=1", "\ufeff# a comment\r\nalways", "a:\nalways cut # */lost<=1",
+		"a:\nalways cut */lost", "a:\nalways cut */lost<=1 */pause", "a:\nalways cut */lost<=", "a:\nalways cut */lost<=0",
+		"a:\nalways cut */lost<=1s", "a:\nalways cut */pause<=1", "a:\nalways cut */errors,pause<=1",
+		"a:\nalways cut fleet/trace<=1", "a:\nalways cut fleet<=1", "a:\nalways cut */lost<=99999999999999999999",
 	} {
 		if _, err := parseKnown(text); err == nil || !strings.HasPrefix(err.Error(), "known.txt:2: ") {
 			t.Errorf("%q: got %v", text, err)

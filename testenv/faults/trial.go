@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,9 +27,12 @@ const (
 type result struct {
 	// Folder has the logs, unless the cell has passed.
 	Folder string
-	// Struck and Repaired are when the fault was in place, and when it was gone.
+	// Struck and Repaired are when the fault was last in place, and when it was gone.
 	Struck, Repaired time.Time
 	Clients          []traffic.Outcome
+	// Roamers and Crowd are zero in a cell without them.
+	Roamers []traffic.Outcome
+	Crowd   crowdResult
 	// Noticed names the checks that raised an alarm.
 	Noticed []string
 	// Whole is the time from the repair until the fleet was whole. If that did not happen, NotWhole says why.
@@ -61,6 +65,16 @@ func try(ctx context.Context, c cell, on subject, dir string) (r result, err err
 	if err != nil {
 		return r, err
 	}
+	roamers, err := s.startRoamers(ctx)
+	defer roamers.Stop()
+	if err != nil {
+		return r, err
+	}
+	idle, err := s.gather(ctx)
+	defer idle.close()
+	if err != nil {
+		return r, err
+	}
 	stopWatchdog := lab.WatchForStalls()
 	defer func() { r.Stall = stopWatchdog() }()
 	var archived *archive
@@ -75,36 +89,76 @@ func try(ctx context.Context, c cell, on subject, dir string) (r result, err err
 		return r, err
 	}
 	arranged := s.promotions()
-	if r, err = s.suffer(ctx); err != nil {
+	if r, err = s.suffer(ctx, idle); err != nil {
 		return r, err
 	}
 	r.Folder = dir
-	if r.Clients, err = clients.Settle(testenv.Patience); err != nil {
-		r.Outage = err.Error()
+	if r.Crowd, err = idle.examine(ctx, r.Repaired); err != nil {
+		return r, err
+	}
+	var unserved, stranded error
+	r.Clients, unserved = clients.Settle(testenv.Patience)
+	r.Roamers, stranded = roamers.Settle(testenv.Patience)
+	if outage := cmp.Or(unserved, stranded); outage != nil {
+		r.Outage = outage.Error()
 	}
 	r.Failovers = s.promotions() - arranged
 	if on.isArchived {
 		clients.Stop()
+		roamers.Stop()
 		r.Restores, err = archived.examine(ctx)
 	}
 	r.Traces, r.Exits = s.casualties()
 	return r, err
 }
 
-// suffer strikes the site, repairs it, and waits for it to be whole.
-func (s *site) suffer(ctx context.Context) (r result, err error) {
-	repair, err := s.cell.fault.strike(s.target(s.cell.place))
+// suffer strikes the site as often as the cell says, but only while it is whole. It returns the last strike's result.
+func (s *site) suffer(ctx context.Context, idle *crowd) (r result, err error) {
+	for strike := range s.cell.strikes() {
+		if strike > 0 {
+			if err := s.findPrimary(ctx); err != nil {
+				return r, err
+			}
+		}
+		if r, err = s.sufferOnce(ctx, idle); err != nil || r.NotWhole != "" {
+			break
+		}
+	}
+	return r, err
+}
+
+// findPrimary aims the next strike.
+func (s *site) findPrimary(ctx context.Context) error {
+	return testenv.PollEvery(ctx, testenv.Patience, lookEvery, func() error {
+		current, err := s.view.Healthy()
+		if err == nil {
+			s.primaryAt.Store(int32(slices.Index(s.view.Servers, current)))
+		}
+		return err
+	})
+}
+
+// sufferOnce strikes the site, repairs it, and waits for it to be whole.
+func (s *site) sufferOnce(ctx context.Context, idle *crowd) (r result, err error) {
+	aim := s.target(s.cell.place)
+	s.struck = append(s.struck, aim.machines...)
+	repair, err := s.cell.fault.strike(aim)
 	if err != nil {
 		return r, errors.Join(err, repair())
 	}
 	r.Struck = time.Now()
 	stopMonitor := s.monitor(ctx)
 	defer func() { r.Noticed = stopMonitor() }()
-	for end := r.Struck.Add(s.cell.length); err == nil && time.Now().Before(end); {
+	end := r.Struck.Add(s.cell.length)
+	fault, cancel := context.WithDeadline(ctx, end)
+	defer cancel()
+	reacted := make(chan error, 1)
+	go func() { reacted <- idle.react(fault) }() // It ends with the fault, and is awaited below.
+	for err == nil && time.Now().Before(end) {
 		err = errors.Join(testenv.Pause(ctx, min(restartEvery, time.Until(end))),
 			lab.Each(s.machines(), (*machine).supervise))
 	}
-	if err := errors.Join(err, repair()); err != nil {
+	if err := errors.Join(err, repair(), <-reacted); err != nil {
 		return r, err
 	}
 	r.Repaired = time.Now()
@@ -133,14 +187,11 @@ func (s *site) promotions() (n int) {
 
 // casualties ends all processes, and returns the fields of [result] that have those names.
 func (s *site) casualties() (traces, exits []string) {
-	struck := s.target(s.cell.place).machines
 	for _, m := range s.machines() {
 		m.kill()
 		for _, service := range m.services() {
-			if err := testenv.FindCrash(service.Name, service.Log()); err != nil {
-				traces = append(traces, err.Error())
-			}
-			if len(service.Deaths) > 0 && !slices.Contains(struck, m) {
+			traces = append(traces, findTraces(service.Name, service.Log())...)
+			if len(service.Deaths) > 0 && !slices.Contains(s.struck, m) {
 				exits = append(exits, fmt.Sprintf("%s: %v", service.Name, service.Deaths[0]))
 			}
 		}

@@ -22,6 +22,8 @@ type verdict struct {
 	// causes names the known failures that have shown, and absent has those that should have.
 	causes []string
 	absent knownFailures
+	// known has the cell's lines of known.txt.
+	known knownFailures
 	// unjudged has the pauses that were too long in the last round, if this machine stalled even then.
 	unjudged []finding
 	// err says why the cell could not be tried.
@@ -40,8 +42,8 @@ type examiner struct {
 
 // examine tries ours again only if this machine has stalled and nothing final was found, or to see a known failure.
 func (e examiner) examine(ctx context.Context, c cell) verdict {
-	v := verdict{cell: c, results: map[string][]result{}}
 	known := e.known.of(c)
+	v := verdict{cell: c, results: map[string][]result{}, known: known}
 	for round := 1; round <= roundsMax; round++ {
 		r, err := e.own(ctx, c, round)
 		if err != nil {
@@ -72,13 +74,13 @@ func (e examiner) examine(ctx context.Context, c cell) verdict {
 // since it may have been lucky.
 func (e examiner) compare(ctx context.Context, v *verdict, r result, found []finding) []finding {
 	for _, name := range slices.Backward(slices.Sorted(maps.Keys(e.references))) {
-		if name == stock && v.cell.strikesFrontPort() {
+		if name == stock && v.cell.isBeyondStock() {
 			continue
 		}
 		for {
 			theirs := v.results[name]
 			all := merge(found, e.worse(r, name, theirs))
-			if len(theirs) == roundsMax || len(theirs) > 0 && len(e.known.of(v.cell).unlisted(all[len(found):])) == 0 {
+			if len(theirs) == roundsMax || len(theirs) > 0 && len(v.known.unlisted(all[len(found):])) == 0 {
 				found = all
 				break
 			}
@@ -93,12 +95,15 @@ func (e examiner) compare(ctx context.Context, v *verdict, r result, found []fin
 	return found
 }
 
-// merge returns found, followed by those of more that have other names.
+// merge returns found, followed by those of more that have other names. Of two with one name, the greater stays.
 func merge(found, more []finding) []finding {
 	found = slices.Clone(found)
 	for _, f := range more {
-		if !slices.ContainsFunc(found, func(earlier finding) bool { return earlier.name() == f.name() }) {
+		switch i := slices.IndexFunc(found, func(earlier finding) bool { return earlier.name() == f.name() }); {
+		case i < 0:
 			found = append(found, f)
+		case f.amount > found[i].amount:
+			found[i] = f
 		}
 	}
 	return found

@@ -11,6 +11,8 @@ import (
 	"valkey/testenv/traffic"
 )
 
+var shippedJudge = judge{recoveryTime: 1500 * time.Millisecond, wait: 20 * time.Second}
+
 func seen(client string, o traffic.Outcome) result {
 	o.Client = client
 	return result{Clients: []traffic.Outcome{o}}
@@ -42,6 +44,7 @@ func brief(v verdict) string {
 
 func TestVerdicts(t *testing.T) {
 	const crash, blip = "killed/primary/3s", "cut/application/3s"
+	const scarce, listedCrash = "no-memory/primary/3s", "sometimes no-memory fleet/collector-crash<=1"
 	type runs = []result
 	var (
 		eof       = []string{"EOF"}
@@ -56,6 +59,10 @@ func TestVerdicts(t *testing.T) {
 		aware     = seen(sentinelAware, traffic.Outcome{Doubled: 1, Errors: eof, Pause: time.Minute})
 		awareLoss = seen(sentinelAware, traffic.Outcome{Lost: 1, Errors: eof})
 		exhausted = result{Traces: []string{"server: fatal error: runtime: out of memory"}}
+		hidden    = result{Traces: []string{exhausted.Traces[0], "server: panic: x"}}
+		collected = result{Traces: []string{"server: fatal error: SIGSEGV" + collectorNote}}
+		relapsed  = result{Traces: []string{collected.Traces[0], collected.Traces[0]}}
+		flooded   = seen(workers, traffic.Outcome{Errors: []string{"EOF", "EOF"}})
 		ruined    = result{NotWhole: "why", Outage: "who", Traces: []string{"panic: x"}, Exits: []string{"killed"}}
 	)
 	for _, tt := range []struct {
@@ -88,15 +95,27 @@ func TestVerdicts(t *testing.T) {
 		{"stock was lucky", blip, "", runs{verySlow}, runs{fine, verySlow}, "ok 1+2"},
 		{"stock has no front port", "killed/application/3s", "", runs{closed}, runs{fine}, "ok 1+0"},
 
-		{"listed", crash, "always killed */errors", runs{closed}, nil, "known 1+0 workers/errors"},
-		{"listed elsewhere", crash, "always cut */errors", runs{closed}, nil, "FAIL 1+0 workers/errors"},
-		{"more than listed", crash, "always killed */errors", runs{cutOff}, nil, "FAIL 1+0 workers/lost workers/errors"},
-		{"listed and fixed", crash, "always killed */errors", runs{fine}, nil, "FAIL 3+0"},
-		{"half fixed", crash, "always killed */errors */lost", runs{closed}, nil, "FAIL 3+0 workers/errors"},
-		{"listed and lucky", crash, "always killed */errors", runs{fine, closed}, nil, "known 2+0 workers/errors"},
-		{"a listed race", crash, "sometimes killed */errors", runs{fine}, nil, "ok 1+0"},
-		{"listed, without stock", blip, "stock cut */errors", runs{closed}, nil, "ok 1+0"},
-		{"level with stock", blip, "stock cut */errors", runs{fine}, runs{fine}, "FAIL 3+1"},
+		{"listed", crash, "always killed */errors<=1", runs{closed}, nil, "known 1+0 workers/errors"},
+		{"listed elsewhere", crash, "always cut */errors<=1", runs{closed}, nil, "FAIL 1+0 workers/errors"},
+		{"more than listed", crash, "always killed */errors<=1", runs{cutOff}, nil, "FAIL 1+0 workers/lost workers/errors"},
+		{"listed and fixed", crash, "always killed */errors<=1", runs{fine}, nil, "FAIL 3+0"},
+		{"half fixed", crash, "always killed */errors<=1 */lost<=1", runs{closed}, nil, "FAIL 3+0 workers/errors"},
+		{"listed and lucky", crash, "always killed */errors<=1", runs{fine, closed}, nil, "known 2+0 workers/errors"},
+		{"a listed race", crash, "sometimes killed */errors<=1", runs{fine}, nil, "ok 1+0"},
+		{"listed, without stock", blip, "stock cut */errors<=1", runs{closed}, nil, "ok 1+0"},
+		{"level with stock", blip, "stock cut */errors<=1", runs{fine}, runs{fine}, "FAIL 3+1"},
+
+		{"a pause at its bound", crash, "always killed */pause<=5s", runs{verySlow}, nil, "known 1+0 workers/pause"},
+		{"a pause beyond it", crash, "always killed */pause<=4.9s", runs{verySlow}, nil, "FAIL 1+0 workers/pause"},
+		{"errors beyond it", crash, "sometimes killed */errors<=1", runs{flooded}, nil, "FAIL 1+0 workers/errors"},
+		{"beyond it beside stock", blip, "stock cut */errors<=1", runs{flooded}, runs{fine}, "FAIL 1+3 workers/errors"},
+		{
+			"beyond it in a later round", crash, "always killed */errors<=1 */lost<=1", runs{closed, flooded}, nil,
+			"FAIL 2+0 workers/errors",
+		},
+		{"the collector's crash", scarce, listedCrash, runs{collected}, nil, "known 1+0 fleet/collector-crash"},
+		{"two of them", scarce, listedCrash, runs{relapsed}, nil, "FAIL 1+0 fleet/collector-crash"},
+		{"a panic without memory", scarce, listedCrash, runs{hidden}, nil, "FAIL 1+0 fleet/trace"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			cells, err1 := choose(tt.cell)
@@ -104,7 +123,7 @@ func TestVerdicts(t *testing.T) {
 			if err := errors.Join(err1, err2); err != nil {
 				t.Fatal(err)
 			}
-			e := examiner{judge: judge{1500 * time.Millisecond}, known: known, own: replay(tt.own)}
+			e := examiner{judge: shippedJudge, known: known, own: replay(tt.own)}
 			if tt.stock != nil {
 				e.references = map[string]source{stock: replay(tt.stock)}
 			}
