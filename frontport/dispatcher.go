@@ -80,13 +80,18 @@ func (d *dispatcher) close() {
 // returns false and leaves the connection untouched.
 func (d *dispatcher) admit(client net.Conn) (taken bool) {
 	address, from := addressOf(client.RemoteAddr()), entryOf(client)
-	began := time.Now()
-	ask := func(r *route, limit time.Duration) error { return d.awaitSupport(r, from, limit) }
-	err := d.port.reach(d.ctx, client, ask)
+	began, attempts := time.Now(), 0
+	err := d.port.reach(d.ctx, client, func(r *route, limit time.Duration) error {
+		attempts++
+		return d.awaitSupport(r, from, limit)
+	})
 	if errors.Is(err, core.ErrNoSessions) {
 		return false
 	}
 	waited := time.Since(began)
+	if attempts == 1 && waited < dialMax {
+		waited = 0
+	}
 	client, failure := d.secure(client, &from)
 	var w *wire
 	if err = cmp.Or(failure, err); err == nil {

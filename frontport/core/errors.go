@@ -3,6 +3,7 @@ package core
 import (
 	"errors"
 	"fmt"
+	"io"
 	"strings"
 	"time"
 
@@ -51,6 +52,10 @@ func errOfServer(text string) resp.Error { return resp.Error(text) }
 func knowsNoSessions(refusal string) bool {
 	return strings.HasPrefix(refusal, "ERR unknown command") || strings.HasPrefix(refusal, "NOAUTH")
 }
+
+// isLinkSpent reports whether a server that may be healthy has no more use for a link. It closes one that stays empty,
+// and a new session may be on its way just then.
+func isLinkSpent(why error) bool { return errors.Is(why, errRetired) || errors.Is(why, io.EOF) }
 
 // RefusalOf converts a server's answer other than OK into an error.
 func RefusalOf(answer string) error {

@@ -57,11 +57,11 @@ func NewPool(shell Shell, name string) *Pool {
 	return p
 }
 
-// Admit begins a session for a client that has already waited so long for a primary.
+// Admit begins a session for a client that has already waited so long for a primary. An ordinary handshake is no wait.
 func (p *Pool) Admit(client Client, address netip.AddrPort, from Entry, waited time.Duration) *Session {
 	s := &Session{pool: p, client: client, address: address, entry: from, index: len(p.sessions)}
 	s.replies.session, s.exit.session = s, s
-	s.search = &search{session: s, waitsSince: cmp.Or(p.Now-waited, 1), pause: DialPause}
+	s.search = &search{session: s, waitsSince: cmp.Or(p.Now-waited, 1), pause: DialPause, isHeld: waited > 0}
 	p.sessions = append(p.sessions, s)
 	if p.drain != nil {
 		p.drain.schedule(s)

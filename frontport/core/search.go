@@ -111,7 +111,9 @@ func (q *search) try() {
 	}
 	if takesLinks { // Every server with links understands terms.
 		q.greet(q.terms())
-		s.carrier = p.links.carry(s)
+		t := p.links.carry(s)
+		s.carrier = t
+		q.isHeld = q.isHeld || t.link.watch.isUnreachable()
 	} else {
 		q.greet(nil)
 		s.carrier = newOwnLink(s)
@@ -219,10 +221,9 @@ func (q *search) fail(why error) {
 		p.shell.DoubtSupport()
 	}
 	switch {
-	case errors.Is(why, ErrNoLinks), errors.Is(why, errReplaced),
-		errors.Is(why, errRetired) && !errors.Is(q.trouble, errRetired):
+	case errors.Is(why, ErrNoLinks), errors.Is(why, errReplaced), isLinkSpent(why) && !isLinkSpent(q.trouble):
 		q.trouble = why
-		q.isHeld = q.isHeld || p.Now-q.waitsSince >= outageMin
+		q.isHeld = q.isHeld || errors.Is(why, errReplaced)
 		q.seek() // Retry at once, on a dedicated connection or a new link.
 	case IsFinal(why):
 		s.exit.abandon(why)

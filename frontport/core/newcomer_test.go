@@ -1,0 +1,60 @@
+package core
+
+import (
+	"io"
+	"net/netip"
+	"testing"
+	"time"
+
+	"valkey/protocol/keep"
+)
+
+// admitAgain replaces the rig's session by that of a client that has waited so long.
+func (r *rig) admitAgain(waited time.Duration) {
+	r.session.exit.close()
+	r.client = socket{}
+	r.session = r.Admit(&r.client, netip.AddrPort{}, Entry{}, waited)
+}
+
+func TestNewClientThatHasLeftIsServedOnlyOnAHealthyPath(t *testing.T) {
+	for name, c := range map[string]struct {
+		connect  func(*rig)
+		isServed bool
+	}{
+		"the first link works": {connect: (*rig).connect, isServed: true},
+		"it has waited for a primary": {connect: func(r *rig) {
+			r.admitAgain(time.Millisecond)
+			r.connect()
+		}},
+		"a spare overtakes the first dial": {connect: func(r *rig) {
+			r.pass(r.Timeouts.suspicion())
+			r.connect()
+			r.pass(sweepEvery)
+		}},
+		"the only link is cut off": {connect: func(r *rig) {
+			r.connect()
+			r.link.watch.lostAt = r.Now
+			r.admitAgain(0)
+		}},
+		"the server has just closed the link": {isServed: true, connect: func(r *rig) {
+			r.connect()
+			r.link.Fail(io.EOF)
+			r.pass(2 * DialPause)
+			r.connect()
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newRig(t)
+			c.connect(r)
+			r.request("a")
+			r.client.hasHungUp = true
+			r.server.out = nil
+			r.answer(keep.OK + frame(keep.KindState, "state") + progressFrame(keep.Idle))
+			if c.isServed {
+				r.expect("", "a")
+			} else {
+				r.expect("", "")
+			}
+		})
+	}
+}
