@@ -45,8 +45,9 @@ func (t *Tracker) GivenUp() (fleet *checkin.Fleet) {
 	return fleet
 }
 
-// watches reports whether s has named one of the fleet's servers, and no other group.
+// watches reports whether s has named one of the fleet's servers, and no other group. A sentinel that is cut off with
+// a former primary names only that server, but still the same members.
 func (s *source) watches(fleet *checkin.Fleet) bool {
 	isOfOtherGroup := s.roster.Group != "" && fleet.Group != "" && s.roster.Group != fleet.Group
-	return !isOfOtherGroup && s.sharesServer(fleet)
+	return !isOfOtherGroup && (s.sharesServer(fleet) || slices.Equal(s.roster.Members, fleet.Members))
 }

@@ -178,6 +178,21 @@ func TestLearnedSentinelsHelpIfTheSeedsLeadNowhere(t *testing.T) {
 	}
 }
 
+func TestSeedThatIsCutOffWithAFormerPrimaryKeepsTheLearnedSentinels(t *testing.T) {
+	w := newWorld(t, "1")
+	w.run("g", "123", "a", 1)
+	cutOff := w.running[place('1')]
+	cutOff.Roster.IsCurrent = false
+	w.run("g", "123", "b", 2)
+	w.follows("b")
+	w.running[place('1')] = cutOff
+	w.restart()
+	w.ask(place('1'))
+	w.dials("123")
+	w.ask(place('2'))
+	w.follows("b")
+}
+
 func TestSeedsDecideUntilThereIsAPrimary(t *testing.T) {
 	w := replaced(t)
 	w.stop("567")
