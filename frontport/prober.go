@@ -159,6 +159,7 @@ func (p *prober) call(probe paths.Probe, words []string) (answer string, err err
 func (p *prober) ask(probe paths.Probe, words ...string) paths.Outcome {
 	answer, err := p.call(probe, words)
 	_, isUnreached := errors.AsType[unreached](err)
+	_, isUnverified := errors.AsType[*tls.CertificateVerificationError](err)
 	cause, isUnavailable := strings.CutPrefix(strings.TrimSpace(answer), "+"+outlook.UnavailableWord+" ")
 	switch {
 	case isUnreached:
@@ -167,8 +168,8 @@ func (p *prober) ask(probe paths.Probe, words ...string) paths.Outcome {
 		return paths.Outcome{Result: paths.Silent, Cause: err}
 	case err != nil && probe.UsesTLS && p.port.options.SessionTLS == nil:
 		// Where the clients' own TLS passes through, the front port's handshake says nothing about theirs.
-	case isAboutCertificate(err):
-		return paths.Outcome{Result: paths.Distrusted, Cause: err}
+	case isUnverified || isAlert(err):
+		return paths.Outcome{Result: paths.Distrusted, Cause: err, IsRejected: !isUnverified}
 	case err != nil:
 		return paths.Outcome{Result: paths.Unreachable, Cause: err}
 	case isUnavailable && cause == outlook.LoadingCause:
@@ -183,9 +184,8 @@ func (p *prober) ask(probe paths.Probe, words ...string) paths.Outcome {
 	return paths.Outcome{Result: paths.Serving, IsNoted: answer == "+"+outlook.StrandedWord+"\r\n"}
 }
 
-// isAboutCertificate reports whether this end has refused the other's certificate, or has got a TLS alert.
-func isAboutCertificate(err error) bool {
-	_, isUnverified := errors.AsType[*tls.CertificateVerificationError](err)
+// isAlert reports whether the other end has broken a TLS connection off.
+func isAlert(err error) bool {
 	failure, ok := errors.AsType[*net.OpError](err)
-	return isUnverified || ok && failure.Op == "remote error"
+	return ok && failure.Op == "remote error"
 }

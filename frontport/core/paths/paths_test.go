@@ -131,6 +131,16 @@ func TestReadinessFailsOnceNoFailoverCanExplainIt(t *testing.T) {
 	}
 }
 
+func TestLinkIsOfNoUseOnceItsCertificateIsRejected(t *testing.T) {
+	w := newWorld(plain)
+	w.Follow(plain, w.now)
+	w.Due(w.now)
+	w.Record("a", Outcome{Result: Distrusted, Cause: errors.New("bad certificate"), IsRejected: true}, w.now)
+	if reason := w.obstacle(Conditions{HasLink: true}); !strings.Contains(reason, "certificate") {
+		t.Errorf("the obstacle is %q", reason)
+	}
+}
+
 func TestFrontPortsOwnObstacles(t *testing.T) {
 	w := newWorld(plain)
 	w.pass(step, nil)

@@ -40,7 +40,7 @@ func (t *Table) Obstacle(c Conditions, timeouts *core.Timeouts, now time.Duratio
 		reason = "the primary refuses new clients"
 	case last.Result == Unavailable && outlasts(timeouts.BusyFailover):
 		reason = "the server that is named as the primary does not serve"
-	case c.HasLink:
+	case c.HasLink && !last.IsRejected:
 	case last.Result == Distrusted:
 		reason = "the TLS handshake with the primary fails on a certificate"
 	case last.Result == Silent && outlasts(timeouts.BusyFailover):

@@ -60,6 +60,9 @@ type Outcome struct {
 	Result Result
 	// Cause is nil only for Serving.
 	Cause error
+	// IsRejected says, for Distrusted, that the certificate is the front port's. A server takes no new session on a
+	// link whose certificate it has stopped accepting.
+	IsRejected bool
 	// IsNoted says that the server has taken note of a stranded front port.
 	IsNoted bool
 }
