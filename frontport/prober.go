@@ -45,11 +45,7 @@ func (p *prober) use(f func(t *paths.Table, now time.Duration)) {
 	defer p.mu.Unlock()
 	now := p.port.now()
 	f(&p.table, now)
-	last, since := p.table.Failure()
-	if last.Result != paths.Unavailable {
-		since = 0
-	}
-	p.unavailableSince.Store(int64(since))
+	p.unavailableSince.Store(int64(p.table.UnavailableSince()))
 	if p.ctx.Err() != nil {
 		return
 	}

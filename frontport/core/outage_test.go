@@ -97,6 +97,14 @@ func TestRemoteClientGetsItsWholeWaitAtAPrimaryThatHasLongStoppedServing(t *test
 	r.expectEndAfter(r.Timeouts.Wait)
 }
 
+func TestFailedLinkDoesNotRestartTheWaitAtAPrimaryThatDoesNotServe(t *testing.T) {
+	r := liveRig(t, progressFrame(keep.Listens|keep.CrashProtected))
+	r.session.address, r.Unavailable = remoteClient, time.Hour
+	r.pass(r.Timeouts.Wait - 5*time.Second)
+	r.link.Fail(errors.New("connection reset"))
+	r.expectEndAfter(5 * time.Second)
+}
+
 func TestLateHandshakeDoesNotProlongARemoteClientsWait(t *testing.T) {
 	r := liveRig(t, progressFrame(keep.Listens|keep.CrashProtected))
 	r.session.address = remoteClient

@@ -58,10 +58,13 @@ func (s *Session) asksNothing(flags keep.Flags) bool {
 
 // stalledFor returns how much of the wait for the next primary the client has used up on its present one.
 func (s *Session) stalledFor() time.Duration {
-	if !s.isStalled || s.asksNothing(keep.Listens) && s.waitsOutOutages() {
-		return 0
+	switch p := s.pool; {
+	case s.isStalled && (!s.asksNothing(keep.Listens) || !s.waitsOutOutages()):
+		return s.waited(s.carrier.silence())
+	case p.Unavailable > 0 && !s.waitsOutOutages():
+		return s.waited(min(p.Unavailable, p.Now-s.liveSince))
 	}
-	return s.waited(s.carrier.silence())
+	return 0
 }
 
 // dropIfAbandoned ends the session if its client has left requests behind that have not run. It may have timed out, and

@@ -10,6 +10,9 @@ const (
 	DoubtEvery = time.Second
 	// ProbeMax limits a probe's dial, and then its answer. It allows for one lost packet.
 	ProbeMax = 1500 * time.Millisecond
+	// isolationNotice is how long sentinels are silent before they count as out of reach. Only then is a primary probed
+	// that is cut off together with its front port, and its clients have waited meanwhile.
+	isolationNotice = 2 * time.Second
 	// lostAfterProbes is how many probes in a row must fail before a server counts as lost.
 	lostAfterProbes = 2
 	// lostRepetitions is how often TCP must repeat a packet, while the server takes new connections, before a connection

@@ -131,6 +131,19 @@ func TestReadinessFailsOnceNoFailoverCanExplainIt(t *testing.T) {
 	}
 }
 
+func TestPrimaryOfAnIsolatedFrontPortIsUnavailableFromTheCutOn(t *testing.T) {
+	w := newWorld(plain)
+	w.pass(time.Second, nil)
+	cutAt := w.now
+	w.results["a"] = Unavailable
+	w.pass(isolationNotice, nil)
+	w.scene.LacksMajority = true
+	w.pass(step, nil)
+	if since := w.UnavailableSince(); since != cutAt {
+		t.Errorf("it is unavailable since %v, want %v", since, cutAt)
+	}
+}
+
 func TestLinkIsOfNoUseOnceItsCertificateIsRejected(t *testing.T) {
 	w := newWorld(plain)
 	w.Follow(plain, w.now)

@@ -214,6 +214,18 @@ func (t *Table) Failure() (last Outcome, since time.Duration) {
 	return Outcome{}, 0
 }
 
+// UnavailableSince returns since when the primary is taken not to serve, by its own word, or 0.
+func (t *Table) UnavailableSince() time.Duration {
+	switch last, since := t.Failure(); {
+	case last.Result != Unavailable:
+		return 0
+	case t.scene.LacksMajority:
+		return max(since-isolationNotice, 1)
+	default:
+		return since
+	}
+}
+
 // Lost returns those of Scene.Servers that the front port does not reach. One that is Silent may only be busy, so it
 // counts just if it is the primary, and has been so for longer than the sentinels would allow.
 func (t *Table) Lost(busyFailover, now time.Duration) (addresses []string) {
