@@ -1,0 +1,48 @@
+// Package frontsim holds the front port to its contract (docs/reference/front-port-contract.md). A seed decides a
+// world, its clients and its faults, and runs in virtual time on one goroutine. No fault has a scenario of its own.
+//
+//	go test ./testenv/frontsim -run TestSeeds -v -seeds 1000 -all    a line for each violation
+//	go test ./testenv/frontsim -run TestSeeds -seeds 1 -seed 53      the story of one
+//
+// # What is real
+//
+// Each front port runs core.Pool, discovery.Tracker and paths.Table. Each server runs the packages mux, keep, receipts
+// and absence. The code around them is a thin copy of the product's, and must follow it:
+//
+//	port.go, wire.go, shell.go, dial.go   the event loop of package frontport, with one thread
+//	lobby.go, follower.go, prober.go      its dispatcher, follower and prober
+//	serverlink.go, stream.go              the links of package netloop
+//	server.go, session.go, arrival.go     a strict server's kept sessions
+//	greeting.go, room.go                  its handshakes, maxclients and maxmemory
+//
+// # What is modelled
+//
+// TCP (tcp.go) has send queues, repeats its oldest packet with a doubling pause, delivers after a close, and resets. It
+// has no receive window and no selective acknowledgement. A fleet (fleet.go, sentinel.go) has three servers, replicates
+// a write in the moment in which it runs, and suffers one fault at a time. Package sim has the real sentinels and
+// replication. Clients (client.go, connection.go) time out, leave and go to their next front port. faults.go draws
+// from networkfaults.go, processfaults.go and fleetchanges.go.
+//
+// Front ports without kept sessions, servers of other releases, busy servers and drains are left out.
+//
+// # The checkers
+//
+// Each clause has a file: once.go, late.go, trapped.go, absent.go, bounded.go, options.go and ready.go. They look at
+// machines, packets, sockets and runs, which standing.go sums up for each front port, and never at the product's
+// metrics or words. Each also finds a remedy that goes too far, such as a client that is closed without need. A run
+// counts the situations in verdict.go, and fails if one never occurs.
+//
+// They read the contract like this:
+//
+//   - A front port that is stalled sees nothing. That time counts towards neither an outage nor the wait.
+//   - An outage that ends before a request's first packet is due has not held that request up.
+//   - A path is healthy, and a front port has no trouble, once nothing has been wrong for ten seconds.
+//   - A session may be closed if a request has been outstanding in two crashes, or if its server has refused it.
+//   - Only a client that waits for a reply or a message can be trapped. Its wait may take a second longer.
+//   - A client waits an outage out as on a TCP connection of its own. It has only the wait of a new client if no server
+//     has its request, and that connection would have ended: by a reset, a failover, or for being absent.
+//   - A session is absent after two seconds of silence at the latest.
+//   - Links that a change of certificates has left behind are no cost of the network.
+//   - A running front port may follow its options to another fleet while none of its own sentinels is in reach.
+//   - /ready must fail by the end of the wait, when the first new client is turned away.
+package frontsim

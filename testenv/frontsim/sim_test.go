@@ -1,0 +1,54 @@
+package frontsim
+
+import (
+	"flag"
+	"maps"
+	"testing"
+)
+
+var (
+	seeds = flag.Int("seeds", defaultSeeds, "how many seeds TestSeeds runs")
+	first = flag.Uint64("seed", 1, "the first of them")
+	all   = flag.Bool("all", false, "go on after a seed that fails, and tell of each in a line")
+	only  = flag.String("only", "", "the one clause that fails a seed, to show that it finds a fault by itself")
+)
+
+const (
+	// defaultSeeds from the first on bring every situation about, and so do enoughSeeds from any other.
+	defaultSeeds = 50
+	enoughSeeds  = 200
+)
+
+func TestSeeds(t *testing.T) {
+	seen := map[situation]int{}
+	for seed := *first; seed < *first+uint64(*seeds); seed++ {
+		outcome := simulate(seed)
+		for s := range outcome.seen {
+			seen[s]++
+		}
+		for _, v := range outcome.violations {
+			switch {
+			case *only != "" && v.clause != clause(*only):
+			case *all:
+				t.Errorf("seed %d: %s: %s", seed, v.clause, v.what)
+			default:
+				t.Fatalf("seed %d: %s: %s\n%s", seed, v.clause, v.what, v.story)
+			}
+		}
+	}
+	t.Logf("%4d seeds: %s", seen[leftLivingFleet], leftLivingFleet)
+	for _, s := range situations {
+		t.Logf("%4d seeds: %s", seen[s], s)
+		if seen[s] == 0 && (*seeds >= enoughSeeds || *first == 1 && *seeds >= defaultSeeds) {
+			t.Errorf("no seed has the premise of clause %s", s)
+		}
+	}
+}
+
+func TestASeedRepeats(t *testing.T) {
+	for seed := range uint64(3) {
+		if a, b := simulate(seed), simulate(seed); !maps.Equal(a.seen, b.seen) {
+			t.Errorf("seed %d gives %v, and then %v", seed, a.seen, b.seen)
+		}
+	}
+}
