@@ -144,6 +144,17 @@ func TestPrimaryOfAnIsolatedFrontPortIsUnavailableFromTheCutOn(t *testing.T) {
 	}
 }
 
+func TestTimeAtMaxclientsDoesNotCountAsUnavailable(t *testing.T) {
+	w := newWorld(plain)
+	w.results["a"] = Refusing
+	w.pass(time.Minute, nil)
+	w.results["a"] = Unavailable
+	w.pass(2*DoubtEvery, nil)
+	if lasted := w.now - w.UnavailableSince(); lasted > 2*DoubtEvery {
+		t.Errorf("it has been unavailable for %v", lasted)
+	}
+}
+
 func TestLinkIsOfNoUseOnceItsCertificateIsRejected(t *testing.T) {
 	w := newWorld(plain)
 	w.Follow(plain, w.now)

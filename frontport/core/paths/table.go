@@ -152,10 +152,11 @@ func (t *Table) Record(address string, o Outcome, now time.Duration) (isLost boo
 	if p == nil || !p.isProbing {
 		return false
 	}
+	wasRefusing := p.last.Result == Refusing // A full server has still served the clients that it has.
 	p.isProbing, p.last = false, o
 	if o.Result == Serving || address != t.scene.Primary {
 		p.failingSince = 0
-	} else if p.failingSince == 0 {
+	} else if p.failingSince == 0 || wasRefusing {
 		p.failingSince = p.beganAt
 	}
 	if o.Result == Distrusted || o.Result == Unreachable {
