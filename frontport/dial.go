@@ -46,7 +46,7 @@ func isOwnAddress(a netip.Addr) bool {
 	if err != nil {
 		return false
 	}
-	defer c.Close()
+	defer c.Close() //nolint:errcheck // Nothing was sent.
 	return c.LocalAddr().(*net.UDPAddr).AddrPort().Addr().Unmap() == a
 }
 

@@ -1,6 +1,6 @@
-// Package frontport is the front port: a proxy at a fixed address, for clients that do not support Sentinel. It forwards
-// their connections to the primary that the sentinels name. It runs as a separate process, because a sentinel that is
-// slowed by traffic would enter TILT.
+// Package frontport is the front port: a proxy at a fixed address, for clients that do not support Sentinel. It
+// forwards their connections to the primary that the sentinels name. It runs as a separate process, because a sentinel
+// that is slowed by traffic would enter TILT.
 //
 //	sentinels ──▶ follower ──▶ route ──▶ admit (a goroutine per new client) ──▶ relay or session
 //

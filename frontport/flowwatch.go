@@ -42,8 +42,8 @@ func (w *flowWatch) nextRound() (hasBegun bool, wait time.Duration) {
 	return true, watchEvery
 }
 
-// look returns for how long the connection fd has got no acknowledgement, and whether it is forgotten. It must be called
-// in each round, but asks the kernel about a healthy, idle connection only in some.
+// look returns for how long the connection fd has got no acknowledgement, and whether it is forgotten. It must be
+// called in each round, but asks the kernel about a healthy, idle connection only in some.
 func (w *flowWatch) look(fd int32, f *flow) (silence time.Duration, isForgotten bool) {
 	if !f.awaitsAck && !f.IsSuspect() && fd%idleRounds != w.round {
 		return 0, false

@@ -77,7 +77,8 @@ func (g *group) review(sources []*source, now time.Duration) {
 
 func (g *group) hasHeardEnough(sources []*source) bool {
 	hasMajority := func(s *source) bool { return 2*count(sources, s.agreesWith) > len(sources) }
-	return !slices.ContainsFunc(sources, (*source).isUnasked) || g.fleet.Group == "" && slices.ContainsFunc(sources, hasMajority)
+	hasAskedAll := !slices.ContainsFunc(sources, (*source).isUnasked)
+	return hasAskedAll || g.fleet.Group == "" && slices.ContainsFunc(sources, hasMajority)
 }
 
 // newestMember returns the current member whose roster has come last, or nil.

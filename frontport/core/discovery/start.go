@@ -9,8 +9,8 @@ import (
 )
 
 // This file decides what a start makes of the fleet that an earlier process has learned. The options may lead elsewhere
-// by now: a name has been pointed at a new fleet, or the machine is a clone. So the learned sentinels are not even asked
-// until the seeds have had their say.
+// by now: a name has been pointed at a new fleet, or the machine is a clone. So the learned sentinels are not even
+// asked until the seeds have had their say.
 
 // weighMemory takes the learned fleet up or gives it up, once the seeds allow that.
 func (t *Tracker) weighMemory(now time.Duration) {

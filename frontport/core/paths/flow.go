@@ -1,7 +1,7 @@
 package paths
 
-// Flow judges a connection to the primary that has no pings, since none can be added to a client's bytes. A firewall has
-// forgotten it if TCP repeats a packet in vain while new connections succeed. The zero value is a healthy connection.
+// Flow judges a connection to the primary that has no pings, since none can be added to a client's bytes. A firewall
+// has forgotten it if TCP repeats a packet in vain while new connections succeed. The zero value is a healthy one.
 type Flow struct {
 	isSuspect bool
 	// seen is the tally at the last look.
