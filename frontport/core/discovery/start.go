@@ -45,9 +45,14 @@ func (t *Tracker) GivenUp() (fleet *checkin.Fleet) {
 	return fleet
 }
 
-// watches reports whether s has named one of the fleet's servers, and no other group. A sentinel that is cut off with
-// a former primary names only that server, but still the same members.
+// watches reports whether s is a sentinel of the fleet, and not of another or of a copy. One that is cut off or retired
+// may know none of the present servers, so its group counts too. A copy has that as well, but at other addresses.
 func (s *source) watches(fleet *checkin.Fleet) bool {
-	isOfOtherGroup := s.roster.Group != "" && fleet.Group != "" && s.roster.Group != fleet.Group
-	return !isOfOtherGroup && (s.sharesServer(fleet) || slices.Equal(s.roster.Members, fleet.Members))
+	if s.roster.Group == "" || fleet.Group == "" {
+		return s.sharesServer(fleet)
+	}
+	isSelf := func(m checkin.Member) bool { return m.ID == s.roster.Self }
+	isAsLearned := func(m checkin.Member) bool { return isSelf(m) && slices.Contains(fleet.Members, m) }
+	hasMoved := fleet.Has(s.roster.Self) && !slices.ContainsFunc(s.roster.Members, isAsLearned)
+	return s.roster.Group == fleet.Group && (s.sharesServer(fleet) || !hasMoved && !s.roster.IsCurrent)
 }

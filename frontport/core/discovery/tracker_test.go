@@ -258,3 +258,16 @@ func TestLearnedSentinelsOutlastADowngrade(t *testing.T) {
 	w.run("", "567", "b", 2)
 	w.follows("b")
 }
+
+func TestMachineThatBootsAfterItsReplacementCapturesNoStart(t *testing.T) {
+	w := replaced(t)
+	w.run("g", "123", "long gone", 0)
+	w.stop("23")
+	stale := w.running[place('1')]
+	stale.Roster.IsCurrent = false
+	w.running[place('1')] = stale
+	for range 2 {
+		w.restart()
+		w.follows("a")
+	}
+}
