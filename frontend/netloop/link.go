@@ -217,6 +217,7 @@ func (l *Loop) watchLink(k *link) {
 		l.queueLink(k)
 	}
 	unacknowledged, _ := sockets.Unacknowledged(k.conn.fd)
+	k.responder.Delay = sockets.Delay(k.conn.fd)
 	k.isCutOff.Store(k.responder.IsCutOff(unacknowledged))
 	if k.responder.IsDead(&k.outbox, unacknowledged, time.Duration(l.server.keepAlive.Load())) {
 		l.dropBrokenLink(k, mux.ErrSilent)

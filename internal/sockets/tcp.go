@@ -16,6 +16,15 @@ func RoundTrip(fd int32) time.Duration {
 	return time.Duration(min(info.Min_rtt, info.Rtt)) * time.Microsecond
 }
 
+// Delay is RoundTrip with the time in queues, as the kernel has smoothed it.
+func Delay(fd int32) time.Duration {
+	info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO)
+	if err != nil {
+		return 0
+	}
+	return time.Duration(info.Rtt) * time.Microsecond
+}
+
 // SendRate is how many bytes a TCP connection may send in a second, or 0 if the kernel does not say.
 func SendRate(fd int32) uint64 {
 	info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO)

@@ -35,6 +35,12 @@ func TestResponder(t *testing.T) {
 		t.Error("the front port's limit for acknowledgements does not apply")
 	}
 
+	r.Delay = time.Second
+	if r.IsCutOff(2*time.Second - 1) {
+		t.Error("a congested link is cut off")
+	}
+	r.Delay = 0
+
 	now := 2 * time.Hour
 	if !r.Sweep(&o, now) || r.IsCutOff(0) {
 		t.Error("a server that was busy sends no pong, or blames the link")

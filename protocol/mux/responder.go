@@ -9,6 +9,9 @@ import (
 // Responder is a server's part in watching a link. It sends nothing before the first ping, so a front port that knows
 // no pings gets no pong. The zero value is ready for use.
 type Responder struct {
+	// Delay is the link's present round trip. A congested path may be silent for that long without losing a packet.
+	Delay time.Duration
+
 	last             Ping
 	heardAt, sweptAt time.Duration
 	// silence is the time since bytes have arrived, and sincePong that since a pong was sent. Both leave out the time for
@@ -95,7 +98,7 @@ func (r *Responder) Sweep(o *Outbox, now time.Duration) (hasSent bool) {
 // IsCutOff reports whether the front port may be gone, given how long TCP has had no acknowledgement. It is due after
 // each Sweep. A link stays cut off until its front port has answered a challenge or, if it knows none, is heard again.
 func (r *Responder) IsCutOff(unacknowledged time.Duration) bool {
-	isSilent := max(unacknowledged, r.silence) >= cmp.Or(r.last.Unreachable, unpingedMax)
+	isSilent := max(unacknowledged, r.silence) >= cmp.Or(r.last.Unreachable, unpingedMax)+r.Delay
 	r.isCutOff = isSilent || r.holdsInput()
 	r.isChallenged = r.isChallenged && !isSilent
 	return r.isCutOff
