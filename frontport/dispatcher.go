@@ -62,6 +62,16 @@ func (d *dispatcher) wake() {
 	}
 }
 
+// hasAllLinks reports whether as many links work as the loops need to reach each of the server's.
+func (d *dispatcher) hasAllLinks() bool {
+	return d.port.stats.pools[core.ServingLinks].Load() >= int64(len(d.loops)*d.linksPerLoop())
+}
+
+// linksPerLoop is just enough that the front port's loops together reach every event loop of the server.
+func (d *dispatcher) linksPerLoop() int {
+	return max((int(d.serverLoops.Load())+len(d.loops)-1)/len(d.loops), 1)
+}
+
 // drain is called once, when a drain over the given period begins.
 func (d *dispatcher) drain(over time.Duration) {
 	for _, l := range d.loops {

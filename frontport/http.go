@@ -46,7 +46,7 @@ func (f *port) ready(web.Request) (v web.Verdict) {
 	c := paths.Conditions{
 		IsStopping: f.stopping.Load(), IsFull: f.stats.clients.Load() >= int64(f.options.MaxClients),
 		HasExpired: f.dispatcher != nil && f.dispatcher.certificates.hasExpired(),
-		NoPrimary:  f.follower.route.Load().why, HasLink: f.stats.pools[core.ServingLinks].Load() > 0,
+		NoPrimary:  f.follower.route.Load().why, HasLink: f.dispatcher != nil && f.dispatcher.hasAllLinks(),
 	}
 	f.prober.use(func(t *paths.Table, now time.Duration) {
 		if reason, detail := t.Obstacle(c, f.timeouts(), now); reason != "" {

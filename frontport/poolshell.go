@@ -19,12 +19,9 @@ type poolShell struct {
 
 func (s *poolShell) TakesLinks() bool { return s.loop.route.takesLinks() }
 
-// NextLinkNumber rotates through just enough numbers that the front port's loops together reach every event loop of the
-// server.
 func (s *poolShell) NextLinkNumber() uint32 {
 	d := s.loop.dispatcher
-	each := (int(d.serverLoops.Load()) + len(d.loops) - 1) / len(d.loops)
-	s.turn = (s.turn + 1) % max(each, 1)
+	s.turn = (s.turn + 1) % d.linksPerLoop()
 	return d.firstNumber + uint32(s.loop.index+s.turn*len(d.loops))
 }
 

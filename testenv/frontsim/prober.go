@@ -30,7 +30,7 @@ func (r *portProcess) followScene() {
 
 // doubt is due when a dial of the primary has failed.
 func (r *portProcess) doubt() {
-	r.paths.Doubt(paths.DoubtEvery)
+	r.paths.DialFailed()
 	r.beginProbes()
 }
 

@@ -123,6 +123,10 @@ func TestReadinessFailsOnceNoFailoverCanExplainIt(t *testing.T) {
 		if reason := w.obstacle(Conditions{HasLink: true}); (reason == "") != c.isLinkOfUse {
 			t.Errorf("result %d: with a link, the obstacle is %q", result, reason)
 		}
+		w.DialFailed()
+		if w.obstacle(Conditions{HasLink: true}) == "" {
+			t.Errorf("result %d: a link hides that a client needs another", result)
+		}
 		w.results["a"] = Serving
 		w.pass(DoubtEvery+step, w.poll)
 		if reason := w.obstacle(Conditions{}); reason != "" {

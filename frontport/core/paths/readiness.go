@@ -15,7 +15,8 @@ type Conditions struct {
 	HasExpired bool
 	// NoPrimary says why no sentinel has named a primary.
 	NoPrimary string
-	// HasLink says that a link to the primary works and takes new sessions, which then need no new connection.
+	// HasLink says that each thread has a working link for new sessions, which then need no new connection. A failed
+	// dial shows that some do all the same.
 	HasLink bool
 }
 
@@ -40,7 +41,7 @@ func (t *Table) Obstacle(c Conditions, timeouts *core.Timeouts, now time.Duratio
 		reason = "the primary refuses new clients"
 	case last.Result == Unavailable && outlasts(timeouts.BusyFailover):
 		reason = "the server that is named as the primary does not serve"
-	case c.HasLink && !last.IsRejected:
+	case c.HasLink && !last.IsRejected && !t.paths[t.scene.Primary].hasFailedClient:
 	case last.Result == Distrusted:
 		reason = "the TLS handshake with the primary fails on a certificate"
 	case last.Result == Silent && outlasts(timeouts.BusyFailover):

@@ -79,6 +79,8 @@ type path struct {
 	// misses counts the probes in a row that have not reached the server.
 	misses int
 	tally  Tally
+	// hasFailedClient is set from DialFailed until a probe finds the server Serving.
+	hasFailedClient bool
 }
 
 // never is the dueAt of a server that is probed only when in doubt.
@@ -132,6 +134,14 @@ func (t *Table) Doubt(age time.Duration) {
 	}
 }
 
+// DialFailed says that a connection to the primary could not be made for a client.
+func (t *Table) DialFailed() {
+	if p := t.paths[t.scene.Primary]; p != nil {
+		p.hasFailedClient = true
+	}
+	t.Doubt(DoubtEvery)
+}
+
 // Due returns the probes to begin now. Each must end in Record.
 func (t *Table) Due(now time.Duration) (probes []Probe) {
 	s := &t.scene
@@ -155,7 +165,7 @@ func (t *Table) Record(address string, o Outcome, now time.Duration) (isLost boo
 	wasRefusing := p.last.Result == Refusing // A full server has still served the clients that it has.
 	p.isProbing, p.last = false, o
 	if o.Result == Serving || address != t.scene.Primary {
-		p.failingSince = 0
+		p.failingSince, p.hasFailedClient = 0, false
 	} else if p.failingSince == 0 || wasRefusing {
 		p.failingSince = p.beganAt
 	}
@@ -225,6 +235,14 @@ func (t *Table) UnavailableSince() time.Duration {
 	default:
 		return since
 	}
+}
+
+// UnservedSince is UnavailableSince, but also counts a primary that is Silent.
+func (t *Table) UnservedSince() time.Duration {
+	if last, since := t.Failure(); last.Result == Silent {
+		return since
+	}
+	return t.UnavailableSince()
 }
 
 // Lost returns those of Scene.Servers that the front port does not reach. One that is Silent may only be busy, so it
