@@ -3,6 +3,7 @@ package frontport
 import (
 	"time"
 
+	"valkey/frontport/core"
 	"valkey/frontport/core/paths"
 	"valkey/internal/sockets"
 )
@@ -42,28 +43,35 @@ func (w *flowWatch) nextRound() (hasBegun bool, wait time.Duration) {
 	return true, watchEvery
 }
 
-// look returns for how long the connection fd has got no acknowledgement, and whether it is forgotten. It must be
-// called in each round, but asks the kernel about a healthy, idle connection only in some.
-func (w *flowWatch) look(fd int32, f *flow) (silence time.Duration, isForgotten bool) {
+// look returns the state of the connection fd, and whether it is forgotten. It must be called in each round, but asks
+// the kernel about a healthy, idle connection only in some.
+func (w *flowWatch) look(fd int32, f *flow) (state core.RelayedFlow, isForgotten bool) {
 	if !f.awaitsAck && !f.IsSuspect() && fd%idleRounds != w.round {
-		return 0, false
+		return state, false
 	}
-	silence, f.awaitsAck = sockets.Unacknowledged(fd)
-	if silence == 0 {
+	state.Silence, f.awaitsAck = sockets.Unacknowledged(fd)
+	if state.Silence == 0 {
 		f.Flow = paths.Flow{}
 	} else {
-		w.port.prober.use(func(t *paths.Table, _ time.Duration) {
+		w.port.prober.use(func(t *paths.Table, now time.Duration) {
 			t.Doubt(watchEvery / 2)
 			isForgotten = f.Judge(t.Tally(), sockets.Repetitions(fd))
+			if last, since := t.Failure(); last.Result == paths.Unreachable {
+				state.Outage = f.outage(state.Silence, now-since)
+			}
 		})
 	}
 	f.keepAliveQuickly(fd, !f.IsInOutage())
-	isForgotten = isForgotten && silence >= w.port.timeouts().Forgotten
-	// An idle connection's silence counts from its last packet, which may precede the outage by keepAliveEvery.
-	if !f.awaitsAck && silence < 2*keepAliveEvery {
-		silence = 0
+	return state, isForgotten && state.Silence >= w.port.timeouts().Forgotten
+}
+
+// outage returns how long an outage has lasted at least, in which probes have failed for unreachable. An idle
+// connection's silence counts from its last packet, which may precede the outage by keepAliveEvery.
+func (f *flow) outage(silence, unreachable time.Duration) time.Duration {
+	if f.awaitsAck {
+		return silence
 	}
-	return silence, isForgotten
+	return min(max(silence-keepAliveEvery, unreachable), silence)
 }
 
 func (f *flow) keepAliveQuickly(fd int32, isQuick bool) {
@@ -87,6 +95,7 @@ func (r *relay) dropDead() time.Duration {
 	if !hasBegun {
 		return wait
 	}
+	r.port.prober.use(func(t *paths.Table, _ time.Duration) { r.unservedSince = t.UnservedSince() })
 	for _, e := range r.ends {
 		if e.isServer && r.isDead(e) {
 			r.port.stats.deadFlows.Add(1)
@@ -99,16 +108,21 @@ func (r *relay) dropDead() time.Duration {
 }
 
 func (r *relay) isDead(server *end) bool {
-	silence, isForgotten := r.watcher.look(server.fd, &server.flow)
-	unavailable := r.port.prober.unavailableFor()
-	if unavailable > 0 {
-		unavailable = min(unavailable, r.port.now()-server.peer.cameAt)
+	client := server.peer
+	state, isForgotten := r.watcher.look(server.fd, &server.flow)
+	if r.unservedSince != 0 {
+		state.Unserved = r.now - max(r.unservedSince, client.cameAt)
 	}
-	return isForgotten || r.port.timeouts().EndsRelay(silence, unavailable, server.peer)
+	return isForgotten || r.port.timeouts().EndsRelay(state, client)
 }
 
 // HasLeft implements core.RelayedClient.
-func (e *end) HasLeft() bool { return hasHungUp(e.fd) }
+func (e *end) HasLeft() (waited time.Duration, hasLeft bool) {
+	if e.ended {
+		return e.waited, true
+	}
+	return 0, hasHungUp(e.fd)
+}
 
 // WaitsOutOutages implements core.RelayedClient.
 func (e *end) WaitsOutOutages() bool { return e.waits() }

@@ -37,11 +37,11 @@ func (o *ownLinks) failForgotten() time.Duration {
 	for w, k := range o.byWire {
 		if w.dropped {
 			delete(o.byWire, w)
-		} else if silence, isForgotten := o.watcher.look(w.fd, &k.flow); isForgotten {
+		} else if state, isForgotten := o.watcher.look(w.fd, &k.flow); isForgotten {
 			o.watcher.port.stats.deadFlows.Add(1)
 			k.Fail(errForgotten)
 		} else {
-			k.Endure(silence)
+			k.Endure(state)
 		}
 	}
 	return wait

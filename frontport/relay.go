@@ -35,6 +35,8 @@ type end struct {
 	waits func() bool
 	// cameAt is when a client was connected to its server.
 	cameAt time.Duration
+	// readAt is when bytes were last read here, and waited the time from then to the end of the input.
+	readAt, waited time.Duration
 	// unsent holds bytes read from peer that this socket has not accepted yet. peer is not read until unsent is empty.
 	unsent []byte
 	// ended stops reads from this socket: it is a client that has sent EOF, or writing to its peer has failed.
@@ -60,10 +62,12 @@ type relay struct {
 	port   *port
 	drain  atomic.Pointer[drain]
 
-	ends    map[int32]*end
-	sweptAt time.Time
-	watcher flowWatch
-	buffer  [chunkBytes]byte
+	ends map[int32]*end
+	// now is when this turn began, and unservedSince is paths.Table.UnservedSince at the last round of the watcher.
+	now, unservedSince time.Duration
+	sweptAt            time.Time
+	watcher            flowWatch
+	buffer             [chunkBytes]byte
 }
 
 func newRelay(f *port) (*relay, error) {
@@ -123,6 +127,7 @@ func (r *relay) run(ctx context.Context) {
 			patience = r.sweep(d)
 		}
 		ready := events[:waiter.Wait(r.epoll, events[:], patience)]
+		r.now = r.port.now()
 		// Wake-ups are handled first, so that nothing more is sent to a primary that has been replaced.
 		if r.hasRung(ready) {
 			via = r.review(via)
@@ -174,14 +179,15 @@ func (r *relay) serve(e *end) {
 	if open && e.readable() {
 		switch n, errno := sockets.Read(e.fd, r.buffer[:]); {
 		case errno == unix.EAGAIN || errno == unix.EINTR:
-		case errno != 0 || n == 0 && e.isServer:
+		case (errno != 0 || n == 0) && e.isServer, errno != 0 && !e.peer.awaitsAck:
 			open = false
-		case n == 0:
-			e.ended = true
-			open = !e.peer.IsSuspect() || !r.isDead(e.peer) // The outage may end before the next look.
+		case errno != 0 || n == 0: // Even after a reset, a closed socket would deliver its requests however late.
+			e.ended, e.waited = true, r.now-e.readAt
+			// An outage may end before the next look. A client that closes right after its reply needs no system call.
+			open = !e.spokeLast && !e.peer.IsSuspect() || !r.isDead(e.peer)
 			_ = unix.Shutdown(int(e.peer.fd), unix.SHUT_WR) // If the server has gone, the next read from it shows that.
 		case !e.dismissed:
-			e.spoke = true
+			e.spoke, e.readAt = true, r.now
 			e.spokeLast, e.peer.spokeLast = true, false
 			data := r.buffer[:n]
 			if e.isServer && r.port.follower.isMoving.Load() {

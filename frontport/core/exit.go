@@ -25,8 +25,8 @@ func (e *exit) isOver() bool {
 	switch {
 	case isLeaving && hasSentAll && s.isAtRest(keep.Idle|keep.Listens):
 		return true
-	case s.isStalled && s.requests.ended && !s.requests.isDismissed: // Its requests must not run after the outage.
-		return true
+	case s.isStalled && s.requests.ended && !s.requests.isDismissed:
+		return s.pool.Timeouts.dropsRequests(s.finalWait, s.carrier.silence())
 	case s.phase != live:
 		return s.client.HasFailed() || s.requests.ended && hasSentAll
 	}

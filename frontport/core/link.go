@@ -59,6 +59,11 @@ func (k *Link) Connected(socket LinkSocket, level keep.LinkLevel, name uint64) {
 	if level >= keep.Challenges {
 		k.outbox.AllowChallenges()
 	}
+	for _, t := range k.streams {
+		if q := t.session.search; q != nil && k.pool.Now-k.watch.heardAt >= giveUpMin {
+			q.wasDelayed = true
+		}
+	}
 	k.watch.connected(name)
 	k.dropPredecessor()
 	k.watch.ping()
@@ -175,8 +180,8 @@ func (k *Link) take(f *mux.Frame) error {
 	return nil
 }
 
-// answerChallenge lets the server run what has arrived after a silence, except for clients that have left. If this
-// front port has only stalled, the path was healthy, and a client may have sent and closed on purpose.
+// answerChallenge lets the server run what has arrived after a silence, except for clients that have given up. If
+// this front port has only stalled, the path was healthy, and it cannot tell how long a client has waited.
 func (k *Link) answerChallenge(f *mux.Frame) {
 	if k.pool.watcher.stall < outageMin/2 {
 		for _, t := range k.orderedStreams() {

@@ -19,6 +19,7 @@ func (r *rig) admitAgain(waited time.Duration) {
 func TestNewClientThatHasLeftIsServedOnlyOnAHealthyPath(t *testing.T) {
 	for name, c := range map[string]struct {
 		connect  func(*rig)
+		waited   time.Duration
 		isServed bool
 	}{
 		"the first link works": {connect: (*rig).connect, isServed: true},
@@ -26,10 +27,20 @@ func TestNewClientThatHasLeftIsServedOnlyOnAHealthyPath(t *testing.T) {
 			r.admitAgain(time.Millisecond)
 			r.connect()
 		}},
-		"a spare overtakes the first dial": {connect: func(r *rig) {
+		"a spare overtakes the first dial": {isServed: true, connect: func(r *rig) {
 			r.pass(r.Timeouts.suspicion())
 			r.connect()
 			r.pass(sweepEvery)
+		}},
+		"a spare overtakes a dial in an outage": {connect: func(r *rig) {
+			r.mover.trouble = errSilent
+			r.pass(r.Timeouts.suspicion())
+			r.connect()
+			r.pass(sweepEvery)
+		}},
+		"it has given up on a slow dial": {waited: giveUpMin, connect: func(r *rig) {
+			r.pass(giveUpMin)
+			r.connect()
 		}},
 		"the only link is cut off": {connect: func(r *rig) {
 			r.connect()
@@ -47,6 +58,7 @@ func TestNewClientThatHasLeftIsServedOnlyOnAHealthyPath(t *testing.T) {
 			r := newRig(t)
 			c.connect(r)
 			r.request("a")
+			r.Now += c.waited
 			r.client.hasHungUp = true
 			r.server.out = nil
 			r.answer(keep.OK + frame(keep.KindState, "state") + progressFrame(keep.Idle))

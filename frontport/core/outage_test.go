@@ -149,11 +149,13 @@ func TestChallengeIsAnsweredBehindTheEndOfAnAbandonedStream(t *testing.T) {
 	const closed, answer = "X\x00\x00\x00\x01\x00\x00\x00\x00", "Q\x00\x00\x00\x00\x00\x00\x00\x07"
 	for name, c := range map[string]struct {
 		hasLeft, hasStalled bool
+		waited              time.Duration
 		want                string
 	}{
 		"the client waits":           {want: answer},
-		"it has left":                {hasLeft: true, want: closed + answer},
-		"the front port has stalled": {hasLeft: true, hasStalled: true, want: answer},
+		"it has sent and closed":     {hasLeft: true, want: answer},
+		"it has given up":            {hasLeft: true, waited: giveUpMin, want: closed + answer},
+		"the front port has stalled": {hasLeft: true, waited: giveUpMin, hasStalled: true, want: answer},
 	} {
 		r := liveRig(t, progressFrame(keep.Idle))
 		link := r.link
@@ -161,7 +163,7 @@ func TestChallengeIsAnsweredBehindTheEndOfAnAbandonedStream(t *testing.T) {
 			r.Now += outageMin
 		}
 		r.request("a")
-		r.client.hasHungUp = c.hasLeft
+		r.session.requests.ended, r.session.finalWait = c.hasLeft, c.waited
 		r.server.in, r.server.out = []byte(answer), nil
 		link.Serve(true)
 		r.links.flush()

@@ -14,7 +14,7 @@ type OwnLink struct {
 	// socket is nil until the connection is established.
 	socket LinkSocket
 	meter  progressMeter
-	// unacknowledged is the last argument of Endure.
+	// unacknowledged is the last RelayedFlow.Silence.
 	unacknowledged time.Duration
 }
 
@@ -41,14 +41,14 @@ func (o *OwnLink) Fail(why error) {
 	}
 }
 
-// Endure says for how long TCP has had no acknowledgement. It is due a few times a second.
-func (o *OwnLink) Endure(silence time.Duration) {
+// Endure passes the state of the connection on. It is due a few times a second.
+func (o *OwnLink) Endure(f RelayedFlow) {
 	s := o.session
-	o.unacknowledged = silence
+	o.unacknowledged = f.Silence
 	switch {
 	case s == nil:
-	case silence >= outageMin:
-		s.endure(silence, true)
+	case f.Silence >= outageMin:
+		s.endure(f.Outage, true)
 	case s.isStalled:
 		s.isStalled = false
 		s.advance()

@@ -102,6 +102,13 @@ func (p *Pool) RetireLinks() {
 	}
 }
 
+// hasOutage reports whether the last attempt to reach the primary has failed, or a link to it is long cut off.
+func (p *Pool) hasOutage() bool {
+	return p.mover.trouble != nil || slices.ContainsFunc(p.links.all, func(k *Link) bool {
+		return k.watch.isUnreachable() && !k.watch.isFormer && k.watch.silence() >= p.Timeouts.Forgotten
+	})
+}
+
 // Drain ends each session between two requests, from a random time within the period over. A session that is still busy
 // a time of grace after that period has its input cut off.
 func (p *Pool) Drain(over, grace time.Duration, random *rand.Rand) {

@@ -5,14 +5,28 @@ import "time"
 // RelayedClient is a client without a kept session, whose bytes a front port only copies. Its methods may cost system
 // calls.
 type RelayedClient interface {
-	HasLeft() bool
+	// HasLeft also returns for how long the client had sent nothing by then.
+	HasLeft() (waited time.Duration, hasLeft bool)
 	WaitsOutOutages() bool
 }
 
-// EndsRelay reports whether to close such a client, and to discard what its connection to the primary has not
-// delivered. That connection has got no acknowledgement for silence, and the primary has not served for unavailable.
-// Nothing tells an idle client from a subscriber.
-func (t *Timeouts) EndsRelay(silence, unavailable time.Duration, c RelayedClient) bool {
-	isTrapped := silence >= t.Wait || unavailable >= max(t.Wait, t.BusyFailover)
-	return silence >= outageMin && c.HasLeft() || isTrapped && !c.WaitsOutOutages()
+// RelayedFlow is the state of such a client's connection to the primary.
+type RelayedFlow struct {
+	// Silence is for how long the connection has got no acknowledgement.
+	Silence time.Duration
+	// Outage is the part of that in which new connections have failed too. It is 0 once one has succeeded.
+	Outage time.Duration
+	// Unserved is for how long the primary has taken connections without serving them.
+	Unserved time.Duration
+}
+
+// EndsRelay reports whether to close the client, and to discard what its connection has not delivered. Nothing tells an
+// idle client from a subscriber.
+func (t *Timeouts) EndsRelay(f RelayedFlow, c RelayedClient) bool {
+	if f.Silence > 0 {
+		if waited, hasLeft := c.HasLeft(); hasLeft && t.dropsRequests(waited, f.Silence) {
+			return true
+		}
+	}
+	return (f.Outage >= t.Wait || f.Unserved >= max(t.Wait, t.BusyFailover)) && !c.WaitsOutOutages()
 }

@@ -23,6 +23,10 @@ type search struct {
 	// isHeld says that the client has had to wait for a primary, and not only for an ordinary first handshake. If it hangs
 	// up, its requests must not run: a client that has timed out sends them again on another connection.
 	isHeld bool
+	// wasDelayed says that an attempt has failed, or that its link was slow to connect or has been cut off.
+	wasDelayed bool
+	// beganInOutage is Pool.hasOutage at the start of the last attempt. A few lost packets can replace a link too.
+	beganInOutage bool
 	// isListed is set while the session is in one of the queues of sessions to reconnect (see [mover]).
 	isListed bool
 
@@ -102,6 +106,7 @@ func (q *search) try() {
 		return
 	}
 	s.phase, q.due = greeting, p.Now+q.wait()
+	q.beganInOutage = p.hasOutage()
 	if s.isCounted {
 		p.mover.resuming++
 	}
@@ -180,7 +185,7 @@ func (q *search) arrive(replies []byte) {
 	s, p := q.session, q.session.pool
 	p.mover.trouble = nil
 	s.release(s.frames.Token)
-	if q.isHeld && s.clientHasLeft() {
+	if q.isHeld && s.clientHasLeft() || q.wasDelayed && s.hasGivenUp() {
 		s.exit.finish()
 		return
 	}
@@ -217,13 +222,14 @@ func (q *search) fail(why error) {
 	s := q.session
 	p := s.pool
 	q.endTry()
+	q.wasDelayed = true
 	if errors.Is(why, ErrNoSessions) {
 		p.shell.DoubtSupport()
 	}
 	switch {
 	case errors.Is(why, ErrNoLinks), errors.Is(why, errReplaced), isLinkSpent(why) && !isLinkSpent(q.trouble):
 		q.trouble = why
-		q.isHeld = q.isHeld || errors.Is(why, errReplaced)
+		q.isHeld = q.isHeld || errors.Is(why, errReplaced) && (q.beganInOutage || p.hasOutage())
 		q.seek() // Retry at once, on a dedicated connection or a new link.
 	case IsFinal(why):
 		s.exit.abandon(why)

@@ -36,6 +36,8 @@ type Session struct {
 	handOverWait *handOverWait
 	// busySince is when the client has last sent a request while it waited for nothing.
 	busySince time.Duration
+	// readAt is when its last request was read, and finalWait the time from then to the end of its input.
+	readAt, finalWait time.Duration
 	// liveSince is when its present server has accepted the session.
 	liveSince time.Duration
 
@@ -115,6 +117,14 @@ func (s *Session) clientHasLeft() bool {
 	return s.requests.ended && !s.requests.isDismissed || s.client.HasHungUp()
 }
 
+// hasGivenUp reports whether the client has left after waiting for a reply, even if its end is yet to be read.
+func (s *Session) hasGivenUp() bool {
+	if s.requests.ended {
+		return s.finalWait >= giveUpMin
+	}
+	return s.readAt != 0 && !s.paused && s.pool.Now-s.readAt >= giveUpMin && s.client.HasHungUp()
+}
+
 // wantsInput reports whether to read from the client. Not reading applies backpressure, as a busy server would.
 func (s *Session) wantsInput() bool {
 	limit := aheadMax
@@ -136,11 +146,13 @@ func (s *Session) readClient() {
 			s.client.Fail()
 		}
 		s.requests.ended = true // A client that closes only its sending side still gets its replies.
+		s.finalWait = s.pool.Now - s.readAt
 	case len(b) > 0 && s.phase != closing:
 		isFirst := s.requests.Unread() == 0
 		if s.asksNothing(keep.Idle | keep.Listens) {
 			s.busySince = s.pool.Now
 		}
+		s.readAt = s.pool.Now
 		s.requests.Push(&s.pool.blocks, b)
 		if isFirst && s.search != nil && s.isCounted {
 			s.search.hurry()

@@ -16,7 +16,8 @@ func (s *Session) endure(silence time.Duration, isCutOff bool) {
 		return
 	}
 	s.isStalled = s.isStalled || isCutOff
-	if s.isStalled && s.paused && s.client.HasHungUp() { // The end of its input is behind unread requests.
+	// The end of its input may be behind unread requests.
+	if s.isStalled && s.paused && silence >= s.pool.Timeouts.Forgotten && s.client.HasHungUp() {
 		s.exit.finish()
 	} else if s.hasWaitedEnough(min(silence, s.pool.Now-s.liveSince)) {
 		s.replies.held.Clear(&s.pool.blocks)
@@ -41,8 +42,8 @@ func (s *Session) hasWaitedEnough(silence time.Duration) bool {
 	switch {
 	case silence < wait, !s.isStalled && silence < t.BusyFailover:
 		return false
-	case flags.Has(keep.Caches) && s.isStalled: // It must not go without invalidations for longer.
-		return true
+	case flags.Has(keep.Caches): // It must not go without invalidations for longer.
+		return s.isStalled || !s.waitsOutOutages()
 	case s.asksNothing(keep.Idle):
 		return false
 	case !s.waitsOutOutages():
@@ -67,11 +68,13 @@ func (s *Session) stalledFor() time.Duration {
 	return 0
 }
 
-// dropIfAbandoned ends the session if its client has left requests behind that have not run. It may have timed out, and
-// be repeating them elsewhere.
+// dropIfAbandoned ends the session if its client has given up requests that have not run.
 func (s *Session) dropIfAbandoned() {
+	if s.search != nil { // Its client may yet give up before the handshake ends.
+		s.search.wasDelayed = true
+	}
 	hasRequests := s.phase != live || s.requests.Unread() > 0 || s.frames.Progress.Taken != s.requests.sent
-	if hasRequests && s.clientHasLeft() {
+	if hasRequests && s.hasGivenUp() {
 		s.exit.finish()
 		s.advance()
 	}

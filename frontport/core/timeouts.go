@@ -20,7 +20,8 @@ type Timeouts struct {
 
 	// Link is how long a link may be silent while its server answers another.
 	Link time.Duration
-	// Forgotten is Link for a connection without pings. Giving that up closes its client, so it gets longer.
+	// Forgotten is Link for a connection without pings. Giving that up closes its client, so it gets longer. It also
+	// limits the outage through which a client is served that has sent and closed.
 	Forgotten time.Duration
 	// HandOverWait is the silence of a former primary after which no session waits for a hand-over. 0 means never.
 	HandOverWait time.Duration
@@ -61,6 +62,13 @@ func (f Fleet) Timeouts(wait time.Duration, isSet bool) Timeouts {
 		t.Retry, t.HandOverWait = min(max(f.Crash()/4, DialPause), retryMax), t.Link
 	}
 	return t
+}
+
+// dropsRequests reports whether the undelivered requests of a client that has left must not run, after it has waited so
+// long, and packets have been lost for silence. One that has given up may be repeating them elsewhere. One that has
+// sent and closed is not, so a short outage or congestion must not cost it its requests.
+func (t *Timeouts) dropsRequests(waited, silence time.Duration) bool {
+	return waited >= giveUpMin || silence >= t.Forgotten
 }
 
 func (t *Timeouts) pingPeriod() time.Duration { return min(t.Link, outageMin) / 4 }

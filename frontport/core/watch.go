@@ -117,7 +117,7 @@ func (w *watch) isSettled() bool {
 func (w *watch) isOver() bool { return w.isReplaced || w.link.isClosed }
 
 // askKernel finds out whether the link is cut off: its packets get no acknowledgement. That needs no spare, since the
-// kernel of a busy server acknowledges. Sessions that have nothing to lose look for another link.
+// kernel of a busy server acknowledges. New sessions get another link.
 func (w *watch) askKernel() {
 	k := w.link
 	if k.socket == nil || k.isClosed {
@@ -133,12 +133,14 @@ func (w *watch) askKernel() {
 	default:
 		w.lostAt = max(k.pool.Now-silence, 1)
 		k.pool.links.avoid(k)
-		k.loseStreams(errUnreachable, func(t *stream) bool { return t.session.phase == greeting })
 	}
 }
 
 // tellSessions passes a long silence on to the link's sessions. To them, a primary that does not serve is silent too.
 func (w *watch) tellSessions() {
+	if k := w.link; w.isUnreachable() && w.silence() >= k.pool.Timeouts.Forgotten { // These have nothing to lose.
+		k.loseStreams(errUnreachable, func(t *stream) bool { return t.session.phase == greeting })
+	}
 	if silence := max(w.silence(), w.link.pool.Unavailable); silence >= outageMin {
 		for _, t := range w.link.orderedStreams() {
 			t.session.endure(silence, w.isUnreachable())

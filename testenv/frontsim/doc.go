@@ -36,6 +36,7 @@
 //
 //   - A front port that is stalled sees nothing. That time counts towards neither an outage nor the wait.
 //   - An outage that ends before a request's first packet is due has not held that request up.
+//   - A client that has sent and closed is judged by the part of an outage that follows its request.
 //   - A path is healthy, and a front port has no trouble, once nothing has been wrong for ten seconds.
 //   - A session may be closed if a request has been outstanding in two crashes, or if its server has refused it.
 //   - Only a client that waits for a reply or a message can be trapped. Its wait may take a second longer.

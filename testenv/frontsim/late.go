@@ -13,6 +13,10 @@ const (
 	// firstPacketMax is how long a front port may take to send the first packet for a request. An outage that is over by
 	// then has not touched the request.
 	firstPacketMax = 25 * time.Millisecond
+	// waitedMin is the contract's wait from which a client that leaves has given up, with room for the network's jitter.
+	waitedMin = 150*time.Millisecond + firstPacketMax
+	// lookPauseMax is how often a front port looks at a link, at least.
+	lookPauseMax = 250 * time.Millisecond
 )
 
 // sees returns when a front port sees what has arrived at a time. A process that is stalled sees nothing.
@@ -35,7 +39,12 @@ func (w *world) judgeLateness(r *request, on *server) {
 	}
 	heldUp := func(o span) bool {
 		o.to = min(o.to, w.Now)
-		isOutage := o.to-o.from-s.stalled.within(o) >= outageMin
+		least := outageMin
+		if leftAt-s.sees(c.far.heardAt) < waitedMin { // It has sent and closed.
+			o.from = max(o.from, c.far.heardAt)
+			least = max(outageMin, w.shape.settings.RecoverWithin*2/3) + lookPauseMax
+		}
+		isOutage := o.to-o.from-s.stalled.within(o) >= least
 		return isOutage && o.to > s.sees(c.far.heardAt)+firstPacketMax && o.from < r.reachedAt
 	}
 	if i := slices.IndexFunc(s.outages, heldUp); i >= 0 {
