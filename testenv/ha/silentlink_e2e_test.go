@@ -128,8 +128,8 @@ func TestAbandonedWriteDoesNotRunAfterAnOutage(t *testing.T) {
 	proxy.outage.Lock()
 	leaver.play("SET state pending")
 	stayer.play("INCR n")
-	leaver.Close()
 	says(t, server, "absent_clients:2", "INFO", "clients")
+	leaver.Close() // It has waited for a second.
 	says(t, server, "OK", "SET", "state", "paid")
 	proxy.outage.Unlock()
 	stayer.play("=> 1", "GET state => paid")
