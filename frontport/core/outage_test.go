@@ -40,14 +40,15 @@ func TestHowLongASessionWaits(t *testing.T) {
 		// stalled is the limit on an unreachable link, and detached that without a server.
 		stalled, detached time.Duration
 	}{
-		"idle":                     {flags: keep.Idle},
-		"may have run":             {flags: keep.Idle, before: "a", stalled: outageMax, detached: outageMax},
-		"blocked":                  {flags: keep.Waits, stalled: outageMax, detached: outageMax},
-		"subscriber":               {flags: keep.Listens, detached: outageMax},
-		"subscriber that sends":    {flags: keep.Listens, meanwhile: "a", stalled: outageMax, detached: outageMax},
-		"has not run":              {flags: keep.Idle, meanwhile: "a", stalled: outageMax, detached: wait},
-		"cache":                    {flags: keep.Idle | keep.Caches, stalled: wait, detached: wait},
-		"may have run, option set": {flags: keep.Idle, before: "a", isSet: true, stalled: option, detached: option},
+		"idle":                      {flags: keep.Idle},
+		"may have run":              {flags: keep.Idle, before: "a", stalled: outageMax, detached: outageMax},
+		"blocked":                   {flags: keep.Waits, stalled: outageMax, detached: outageMax},
+		"subscriber":                {flags: keep.Listens, detached: outageMax},
+		"subscriber amid a message": {stalled: outageMax, detached: outageMax},
+		"subscriber that sends":     {flags: keep.Listens, meanwhile: "a", stalled: outageMax, detached: outageMax},
+		"has not run":               {flags: keep.Idle, meanwhile: "a", stalled: outageMax, detached: wait},
+		"cache":                     {flags: keep.Idle | keep.Caches, stalled: wait, detached: wait},
+		"may have run, option set":  {flags: keep.Idle, before: "a", isSet: true, stalled: option, detached: option},
 
 		"remote, idle":         {flags: keep.Idle, isRemote: true},
 		"remote, may have run": {flags: keep.Idle, before: "a", isRemote: true, stalled: wait, detached: wait},

@@ -56,7 +56,7 @@ func (q *search) isOverdue() bool {
 	if q.waitsSince == 0 || waited < q.wait() {
 		return false
 	}
-	isOwed := q.recovery != nil && (s.requests.doubtful > 0 || flags.Has(keep.Waits|keep.Listens))
+	isOwed := q.recovery != nil && (s.requests.doubtful > 0 || !flags.Has(keep.Idle))
 	return !isOwed || flags.Has(keep.Caches) || s.requests.ended || !s.waitsOutOutages() ||
 		waited >= s.pool.Timeouts.OutcomeWait
 }
