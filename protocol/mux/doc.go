@@ -26,5 +26,5 @@
 // TCP delivers what it was given, however late, and a socket cannot take bytes back without a reset. So after an outage
 // a request may arrive whose client has long given up, with the KindClose for it somewhere behind. The server therefore
 // holds the input of a link that is cut off, and sends a challenge when it hears the link again. The front port closes
-// the streams whose clients have left, and then answers. The server drops what it holds for those, and runs the rest.
+// the streams whose clients gave up, and then answers. The server drops what it holds for those, and runs the rest.
 package mux

@@ -101,7 +101,7 @@ func (c *connection) send(v verb) {
 	c.socket.write(r.line(v, w.Rand.IntN(c.client.paddingMax+1)))
 }
 
-// wait starts the client's timeout anew.
+// wait restarts the client's timeout.
 func (c *connection) wait() {
 	c.waitsSince = c.w.Now
 	if c.client.timeout != 0 && !c.hasTimer {

@@ -18,7 +18,7 @@ var (
 type dial struct {
 	process *portProcess
 	socket  *socket
-	// done gets the answer, or why there is none.
+	// done is called with the answer or an error.
 	done   func(answer string, err error)
 	isOver bool
 }

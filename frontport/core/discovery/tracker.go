@@ -104,7 +104,7 @@ func (t *Tracker) Troubles() string {
 	return strings.Join(all, "; ")
 }
 
-// Fleet returns the last current roster of the group that is followed. Its Group is "" if there is none.
+// Fleet returns the last current roster of the group that the tracker follows, or one whose Group is "".
 func (t *Tracker) Fleet() checkin.Fleet { return t.group.fleet }
 
 // Memory returns what to keep for the next start: the fleet, or nil if the seeds say the same. While isKnown is false,
