@@ -147,7 +147,9 @@ func (t *Table) Due(now time.Duration) (probes []Probe) {
 	s := &t.scene
 	for _, address := range t.addresses() {
 		if p := t.paths[address]; !p.isProbing && now >= p.dueAt {
-			p.beganAt, p.isProbing, p.wasStranded = now, true, s.IsStranded
+			p.beganAt = now
+			p.isProbing = true
+			p.wasStranded = s.IsStranded
 			probes = append(probes, Probe{
 				Address: address, IsOfPrimary: address == s.Primary, Asks: s.CanAsk, UsesTLS: s.UsesTLS, IsStranded: s.IsStranded,
 			})
@@ -163,7 +165,8 @@ func (t *Table) Record(address string, o Outcome, now time.Duration) (isLost boo
 		return false
 	}
 	wasRefusing := p.last.Result == Refusing // A full server has still served the clients that it has.
-	p.isProbing, p.last = false, o
+	p.isProbing = false
+	p.last = o
 	if o.Result == Serving || address != t.scene.Primary {
 		p.failingSince, p.hasFailedClient = 0, false
 	} else if p.failingSince == 0 || wasRefusing {
