@@ -169,6 +169,19 @@ func TestLinkIsOfNoUseOnceItsCertificateIsRejected(t *testing.T) {
 	}
 }
 
+func TestNewPrimaryInheritsOnlyTheFailuresOfItsPath(t *testing.T) {
+	for result, want := range map[Result]bool{Distrusted: true, Unreachable: true, Unavailable: false, Refusing: false} {
+		w := newWorld(plain)
+		w.results["b"] = result
+		w.pass(time.Minute, nil)
+		w.scene.Primary = "b"
+		w.Follow(w.scene, w.now)
+		if _, since := w.Failure(); (since == w.now) != want {
+			t.Errorf("result %d: at %v, the new primary fails since %v", result, w.now, since)
+		}
+	}
+}
+
 func TestFrontPortsOwnObstacles(t *testing.T) {
 	w := newWorld(plain)
 	w.pass(step, nil)

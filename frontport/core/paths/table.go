@@ -103,11 +103,22 @@ func (t *Table) Follow(scene Scene, now time.Duration) {
 			p.dueAt = now
 		}
 	}
-	if p := t.paths[before.Primary]; p != nil && scene.Primary != before.Primary {
-		p.failingSince = 0
+	if scene.Primary != before.Primary {
+		t.restartFailure(now)
 	}
 	if scene.LacksMajority && !before.LacksMajority && scene.CanAsk {
 		t.Doubt(0)
+	}
+}
+
+// restartFailure is due when the primary changes. What a replica has answered says nothing about it as the primary, but
+// a path to it that failed still does.
+func (t *Table) restartFailure(now time.Duration) {
+	for address, p := range t.paths {
+		p.failingSince = 0
+		if address == t.scene.Primary && p.misses > 0 {
+			p.failingSince = now
+		}
 	}
 }
 
