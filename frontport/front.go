@@ -234,7 +234,7 @@ func (f *port) reach(ctx context.Context, client net.Conn, connect func(r *route
 				return err
 			}
 			why = err.Error()
-			f.prober.doubt()
+			f.prober.dialFailed()
 		}
 		onSocket(client, widenWindow)
 		select {

@@ -65,7 +65,7 @@ func (s *poolShell) connect(k serverLink, dial func() (*wire, error), connected 
 		if err != nil {
 			l.post(d.ctx, func() { k.Fail(err) })
 			if !errors.Is(err, context.Canceled) {
-				d.port.prober.doubt()
+				d.port.prober.dialFailed()
 			}
 			return
 		}

@@ -64,8 +64,8 @@ func (p *prober) follow(scene paths.Scene) {
 	})
 }
 
-// doubt is due when a dial of the primary has failed.
-func (p *prober) doubt() { p.use(func(t *paths.Table, _ time.Duration) { t.DialFailed() }) }
+// dialFailed is due when a dial of the primary has failed.
+func (p *prober) dialFailed() { p.use(func(t *paths.Table, _ time.Duration) { t.DialFailed() }) }
 
 func (p *prober) lostServers() (lost []string) {
 	p.use(func(t *paths.Table, now time.Duration) { lost = t.Lost(p.port.timeouts().BusyFailover, now) })
