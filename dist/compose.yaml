@@ -39,6 +39,8 @@ services:
     restart: unless-stopped
     command: [valkey-sentinel, front, --keep-sessions, --sentinels, "sentinel-1,sentinel-2,sentinel-3",
               --name, mymaster, --bind, 0.0.0.0, --port, "6379"]
+    environment:
+      VALKEY_FRONT_WAIT_OUT_OUTAGES: all # The clients have no other front port to go to.
     deploy:
       replicas: ${EXACTLY_ONCE:-0}
     depends_on: [sentinel-1, sentinel-2, sentinel-3]
