@@ -38,18 +38,6 @@ func addressOf(a net.Addr) netip.AddrPort {
 	return netip.AddrPortFrom(mapped.Addr().Unmap(), mapped.Port())
 }
 
-// isOwnAddress reports whether the kernel would send to a from a itself. That is the address which a client on this
-// machine has if it connects to a secondary or floating one. No packet is sent.
-func isOwnAddress(a netip.Addr) bool {
-	const anyPort = 9
-	c, err := net.DialUDP("udp", nil, net.UDPAddrFromAddrPort(netip.AddrPortFrom(a, anyPort)))
-	if err != nil {
-		return false
-	}
-	defer c.Close() //nolint:errcheck // Nothing was sent.
-	return c.LocalAddr().(*net.UDPAddr).AddrPort().Addr().Unmap() == a
-}
-
 // dial connects to the primary of r. An error of type resp.Error means that a retry would not help.
 //
 // A server trusts connections from a loopback address: in protected mode, and for the commands that are enabled as

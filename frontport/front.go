@@ -64,6 +64,7 @@ type port struct {
 	started  time.Time
 	follower *follower
 	prober   *prober
+	machine  machine
 	relays   []*relay
 	// turn counts relayed clients, to assign them to relays round-robin.
 	turn atomic.Uint64

@@ -81,7 +81,7 @@ func (s *poolShell) connect(k serverLink, dial func() (*wire, error), connected 
 
 func (s *poolShell) DoubtSupport() { s.loop.route.support.Store(nil) }
 
-func (s *poolShell) IsOwnAddress(a netip.Addr) bool { return isOwnAddress(a) }
+func (s *poolShell) IsOnThisMachine(a netip.Addr) bool { return s.loop.dispatcher.port.machine.has(a) }
 
 func (s *poolShell) Count(m core.Metric, delta int64) {
 	s.loop.dispatcher.port.stats.pools[m].Add(delta)

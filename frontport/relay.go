@@ -85,7 +85,7 @@ func newRelay(f *port) (*relay, error) {
 func (r *relay) forward(client, server net.Conn, via *route) error {
 	from, to := addressOf(client.RemoteAddr()).Addr(), addressOf(client.LocalAddr()).Addr()
 	c := &end{via: via, cameAt: r.port.now()}
-	c.waits = sync.OnceValue(func() bool { return r.port.options.Waiters.Include(from, to, isOwnAddress) })
+	c.waits = sync.OnceValue(func() bool { return r.port.options.Waiters.Include(from, to, r.port.machine.has) })
 	if isUnix(client.LocalAddr()) && r.port.options.TLS != nil {
 		return r.encrypt(client, server, c)
 	}

@@ -64,7 +64,7 @@ func (r *rig) TakesLinks() bool                           { return !r.lacksLinks
 func (r *rig) NextLinkNumber() uint32                     { return 0 }
 func (r *rig) DialOwn(o *OwnLink, _ Entry)                { r.own = o }
 func (r *rig) LosesLargePackets()                         {}
-func (r *rig) IsOwnAddress(netip.Addr) bool               { return false }
+func (r *rig) IsOnThisMachine(netip.Addr) bool            { return false }
 func (r *rig) DoubtSupport()                              {}
 func (r *rig) Count(m Metric, delta int64)                { r.metrics[m] += delta }
 func (r *rig) Refusal(_ netip.AddrPort, why error) []byte { return []byte(why.Error()) }

@@ -17,8 +17,8 @@ type Shell interface {
 	DialOwn(o *OwnLink, from Entry)
 	// DoubtSupport says that the primary has refused a session as an older release would.
 	DoubtSupport()
-	// IsOwnAddress reports whether an address belongs to this machine.
-	IsOwnAddress(netip.Addr) bool
+	// IsOnThisMachine reports whether an address belongs to this machine, or to one of its containers.
+	IsOnThisMachine(netip.Addr) bool
 
 	// Count adds delta to a metric.
 	Count(m Metric, delta int64)

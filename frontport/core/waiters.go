@@ -29,20 +29,20 @@ func ParseWaiters(text string) (Waiters, error) {
 	return 0, fmt.Errorf("%q is not local, all or none", text)
 }
 
-// Include reports whether the client that has connected from one address to another is among them. isOwn reports
-// whether an address is this machine's, and is called only if that decides.
-func (w Waiters) Include(from, to netip.Addr, isOwn func(netip.Addr) bool) bool {
+// Include reports whether the client that has connected from one address to another is among them. isHere is
+// Shell.IsOnThisMachine, and is called only if that decides.
+func (w Waiters) Include(from, to netip.Addr, isHere func(netip.Addr) bool) bool {
 	if w != LocalWaiters {
 		return w == AllWaiters
 	}
-	return from.IsLoopback() || from == to || isOwn(from)
+	return from.IsLoopback() || from == to || isHere(from)
 }
 
 // waitsOutOutages may cost system calls the first time, so it is asked only once a wait has run out.
 func (s *Session) waitsOutOutages() bool {
 	if !s.knowsIfItWaits {
 		s.knowsIfItWaits = true
-		s.waits = s.pool.Waiters.Include(s.address.Addr(), s.entry.Local.Addr(), s.pool.shell.IsOwnAddress)
+		s.waits = s.pool.Waiters.Include(s.address.Addr(), s.entry.Local.Addr(), s.pool.shell.IsOnThisMachine)
 	}
 	return s.waits
 }

@@ -69,8 +69,8 @@ func (r *portProcess) DialOwn(*core.OwnLink, core.Entry) {
 	panic("BUG: every simulated server takes links")
 }
 
-func (r *portProcess) DoubtSupport()                    { panic("BUG: every simulated server keeps sessions") }
-func (r *portProcess) LosesLargePackets()               {}
-func (r *portProcess) IsOwnAddress(a netip.Addr) bool   { return a == r.port.machine.ip }
-func (r *portProcess) TakesLinks() bool                 { return true }
-func (r *portProcess) Count(m core.Metric, delta int64) { r.metrics[m] += delta }
+func (r *portProcess) DoubtSupport()                     { panic("BUG: every simulated server keeps sessions") }
+func (r *portProcess) LosesLargePackets()                {}
+func (r *portProcess) IsOnThisMachine(a netip.Addr) bool { return a == r.port.machine.ip }
+func (r *portProcess) TakesLinks() bool                  { return true }
+func (r *portProcess) Count(m core.Metric, delta int64)  { r.metrics[m] += delta }

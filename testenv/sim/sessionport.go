@@ -120,7 +120,7 @@ func (p *frontPort) DoubtSupport() { panic("BUG: every simulated server keeps se
 
 func (p *frontPort) LosesLargePackets() { p.k.f.Logf("a front port keeps to small packets") }
 
-func (p *frontPort) IsOwnAddress(netip.Addr) bool     { return false }
+func (p *frontPort) IsOnThisMachine(netip.Addr) bool  { return false }
 func (p *frontPort) TakesLinks() bool                 { return true }
 func (p *frontPort) NextLinkNumber() uint32           { return 0 }
 func (p *frontPort) Count(m core.Metric, delta int64) { p.metrics[m] += delta }

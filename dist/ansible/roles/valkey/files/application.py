@@ -77,7 +77,7 @@ class Application:
             file.set_option(name, value)
         if self.wanted["tls"] and "tls" not in file.options():
             raise Failure("with valkey_tls, an application's machine needs valkey_front_tls_cert and valkey_front_tls_key")
-        # Clients in containers seem to come from other machines, but have no other front port. As an option, this would
+        # Clients in containers may seem to be on other machines, but have no other front port. As an option, this would
         # close the clients once.
         if "bind" in file.options() and not file.get(WAITERS):
             file.set(WAITERS, "all")
