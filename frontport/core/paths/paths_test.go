@@ -182,6 +182,17 @@ func TestNewPrimaryInheritsOnlyTheFailuresOfItsPath(t *testing.T) {
 	}
 }
 
+func TestFailoverDoesNotEndAnOutage(t *testing.T) {
+	w := newWorld(plain)
+	w.results["a"], w.results["b"] = Unreachable, Unreachable
+	w.pass(time.Minute, nil)
+	w.scene.Primary = "b"
+	w.pass(step, nil)
+	if reason := w.obstacle(Conditions{}); !strings.Contains(reason, "reached") {
+		t.Errorf("the obstacle is %q", reason)
+	}
+}
+
 func TestFrontPortsOwnObstacles(t *testing.T) {
 	w := newWorld(plain)
 	w.pass(step, nil)

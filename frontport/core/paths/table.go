@@ -104,21 +104,25 @@ func (t *Table) Follow(scene Scene, now time.Duration) {
 		}
 	}
 	if scene.Primary != before.Primary {
-		t.restartFailure(now)
+		t.passFailureOn(before.Primary, now)
 	}
 	if scene.LacksMajority && !before.LacksMajority && scene.CanAsk {
 		t.Doubt(0)
 	}
 }
 
-// restartFailure is due when the primary changes. What a replica has answered says nothing about it as the primary, but
-// a path to it that failed still does.
-func (t *Table) restartFailure(now time.Duration) {
-	for address, p := range t.paths {
-		p.failingSince = 0
-		if address == t.scene.Primary && p.misses > 0 {
-			p.failingSince = now
+// passFailureOn is due when the primary changes. What a replica has answered says nothing about it as the primary. But
+// if the path to it has failed too, the clients' trouble goes on.
+func (t *Table) passFailureOn(former string, now time.Duration) {
+	since := now
+	if p := t.paths[former]; p != nil && p.failingSince != 0 {
+		if p.misses > 0 {
+			since = p.failingSince
 		}
+		p.failingSince = 0
+	}
+	if p := t.paths[t.scene.Primary]; p != nil && p.misses > 0 {
+		p.failingSince = since
 	}
 }
 
