@@ -70,6 +70,9 @@ func (s *server) kill() {
 	s.isPrimary = false
 	delete(s.machine.listeners, serverPortNumber)
 	for _, k := range s.links {
+		if far := k.socket.peer.machine; s.machine.cuts[far] == 0 && !k.socket.isClosed {
+			far.port.process.standing.severedAt = s.w.Now
+		}
 		k.socket.close()
 	}
 }

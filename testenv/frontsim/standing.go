@@ -20,7 +20,7 @@ type standing struct {
 	told      *server
 	toldEpoch uint64
 
-	// severedAt is when its flows were last reset, or it was told of another primary.
+	// severedAt is when its flows were last reset, or closed by a crash, or it was told of another primary.
 	severedAt time.Duration
 	// switchedAt is when it last went over to another fleet, or 0.
 	switchedAt time.Duration
