@@ -54,5 +54,6 @@ func (k *Link) discardCandidate() {
 
 // mayMigrate reports whether no session would be lost if the link were replaced now.
 func (k *Link) mayMigrate() bool {
-	return !slices.ContainsFunc(k.orderedStreams(), func(t *stream) bool { return !t.mayMigrate() })
+	isAtStake := func(t *stream) bool { return !t.mayMigrate() || t.session.requests.endIsSent }
+	return !slices.ContainsFunc(k.orderedStreams(), isAtStake)
 }

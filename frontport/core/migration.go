@@ -41,12 +41,12 @@ func (k *Link) spread(successor *Link, more int) {
 	}
 }
 
-// mayMigrate reports false for a client that has left, so that its requests do not run late. A handshake is simply
-// repeated.
+// mayMigrate reports false if the stream's requests would run late. A handshake is simply repeated.
 func (t *stream) mayMigrate() bool {
 	s := t.session
 	isAllowed := (t.link.level >= keep.Migration || t.account.IsRecalled()) && len(t.formerLinks) < formerLinksMax
-	return isAllowed && s.phase == live && !s.requests.endIsSent && !s.clientHasLeft()
+	isLate := s.hasGivenUp() || t.silence() >= s.pool.Timeouts.Forgotten && s.clientHasLeft()
+	return isAllowed && s.phase == live && !isLate
 }
 
 func (t *stream) migrate(to *Link) {
@@ -70,6 +70,8 @@ func (t *stream) resume(f *mux.Frame) {
 		return
 	}
 	k.outbox.Confirm(&t.account, s.recoveryPoints.confirmed.recoveryPoints) // The last one may have been lost.
+	// So has any end of the input, since a server that has it refuses the stream.
+	s.requests.endIsSent = false
 	s.advance()
 }
 

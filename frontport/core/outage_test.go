@@ -241,6 +241,51 @@ func TestRefusedDialsDoNotGrowWithTheClients(t *testing.T) {
 	}
 }
 
+func TestClientThatHasSentAndClosedOutlastsItsLink(t *testing.T) {
+	const end = "E\x00\x00\x00\x01"
+	for name, c := range map[string]struct {
+		waited, silence time.Duration
+		isServed        bool
+	}{
+		"a few packets are lost": {silence: outageMin / 2, isServed: true},
+		"an outage":              {silence: outageMin},
+		"it has given up":        {silence: outageMin / 2, waited: giveUpMin},
+	} {
+		r := liveRig(t, progressFrame(keep.Idle))
+		first := r.link
+		r.request("a")
+		r.session.requests.ended, r.session.finalWait = true, c.waited
+		r.session.Serve(false)
+		r.links.flush()
+		r.Now += c.silence
+		next := r.links.dial(Dial{})
+		next.level = keep.Migration
+		first.replace(next)
+		if r.client.hasEnded == c.isServed {
+			t.Fatalf("%s: the client is closed: %v", name, r.client.hasEnded)
+		}
+		if c.isServed {
+			r.connect()
+			r.send(mux.KindResume, 1, []byte("\x00\x00\x00\x00\x00\x01\x00\x00"))
+			if out := string(r.server.out); !strings.Contains(out, "aK") || !strings.Contains(out, end) {
+				t.Errorf("%s: the server gets %q", name, out)
+			}
+		}
+	}
+}
+
+func TestTimeUnderBackpressureIsNoWaitForAReply(t *testing.T) {
+	r := liveRig(t, progressFrame(keep.Idle))
+	r.request("a")
+	r.session.paused = true
+	r.Now += giveUpMin
+	r.client.hasHungUp = true
+	r.session.Serve(false)
+	if r.session.hasGivenUp() {
+		t.Error("a client counts as having given up, although its end was only not read")
+	}
+}
+
 func TestFailedDialCostsNoMigratingSession(t *testing.T) {
 	r := liveRig(t, progressFrame(keep.Idle))
 	r.request("a")

@@ -36,7 +36,8 @@ type Session struct {
 	handOverWait *handOverWait
 	// busySince is when the client has last sent a request while it waited for nothing.
 	busySince time.Duration
-	// readAt is when its last request was read, and finalWait the time from then to the end of its input.
+	// readAt is when its last request was read, or reading has resumed. finalWait is the time from then to the end of
+	// its input.
 	readAt, finalWait time.Duration
 	// liveSince is when its present server has accepted the session.
 	liveSince time.Duration
@@ -279,7 +280,10 @@ func (s *Session) advance() {
 	if s.client.HasFailed() {
 		s.exit.closeWithin(s.pool.Timeouts.Wait) // The server may never consume the dead client's last requests.
 	}
-	s.paused = s.paused && !s.wantsInput()
+	if s.paused && s.wantsInput() {
+		s.paused = false
+		s.readAt = s.pool.Now // The end of the input may have been unread all along.
+	}
 	s.client.Watch(!s.requests.ended && !s.paused)
 }
 
