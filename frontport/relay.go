@@ -35,7 +35,8 @@ type end struct {
 	waits func() bool
 	// cameAt is when a client was connected to its server.
 	cameAt time.Duration
-	// readAt is when bytes were last read here, and waited the time from then to the end of the input.
+	// readAt is when a request was last read here, or reading has resumed. waited is the time from then to the end of
+	// the input.
 	readAt, waited time.Duration
 	// unsent holds bytes read from peer that this socket has not accepted yet. peer is not read until unsent is empty.
 	unsent []byte
@@ -187,9 +188,12 @@ func (r *relay) serve(e *end) {
 			open = !e.spokeLast && !e.peer.IsSuspect() || !r.isDead(e.peer)
 			_ = unix.Shutdown(int(e.peer.fd), unix.SHUT_WR) // If the server has gone, the next read from it shows that.
 		case !e.dismissed:
-			e.spoke, e.readAt = true, r.now
-			e.spokeLast, e.peer.spokeLast = true, false
 			data := r.buffer[:n]
+			if !isTLSAlert(data) {
+				e.readAt = r.now
+			}
+			e.spoke = true
+			e.spokeLast, e.peer.spokeLast = true, false
 			if e.isServer && r.port.follower.isMoving.Load() {
 				data = e.withhold(data)
 			}
@@ -219,6 +223,9 @@ func (r *relay) send(to *end, data []byte) bool {
 	}
 	switch {
 	case n == len(data):
+		if to.unsent != nil {
+			to.peer.readAt = r.now // The end of the input may have been unread all along.
+		}
 		to.unsent = nil
 	case len(to.unsent) == 0:
 		to.unsent = slices.Clone(data[n:])

@@ -1,6 +1,7 @@
 package frontport
 
 import (
+	"bytes"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -46,6 +47,17 @@ func (r *relay) encrypt(client, server net.Conn, c *end) error {
 	})
 	_, _ = io.Copy(client, encrypted)
 	return nil
+}
+
+// isTLSAlert reports whether b is one alert, such as the close_notify that a client sends as it leaves. TLS 1.3 hides a
+// record's type, so there the length has to tell. It has two bytes, and no request is as short.
+func isTLSAlert(b []byte) bool {
+	const (
+		alert       = "\x15\x03"
+		hiddenAlert = "\x17\x03\x03\x00\x13"
+		hiddenBytes = len(hiddenAlert) + 0x13
+	)
+	return bytes.HasPrefix(b, []byte(alert)) || len(b) == hiddenBytes && bytes.HasPrefix(b, []byte(hiddenAlert))
 }
 
 func socketPair() (near, far net.Conn, err error) {
