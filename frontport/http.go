@@ -27,7 +27,8 @@ type stats struct {
 // addRoutes registers the front port's HTTP endpoints with w.
 func (f *port) addRoutes(w *web.Server) {
 	w.Check("/health", func(web.Request) web.Verdict { return web.Verdict{} })
-	w.Check("/ready", f.ready)
+	w.Check("/ready", func(web.Request) web.Verdict { return f.readiness(f.stats.clients.Load() > 0) })
+	w.Check("/accepting", func(web.Request) web.Verdict { return f.readiness(false) })
 	// This is no part of /ready: an outage of the sentinels would take every front port out of service.
 	w.Check("/following", func(web.Request) (v web.Verdict) {
 		if f.follower.contact.Load().Reached == 0 {
@@ -37,16 +38,17 @@ func (f *port) addRoutes(w *web.Server) {
 	})
 	w.Handle("/metrics", f.metrics)
 	w.Handle("/", func(web.Request) web.Reply {
-		return web.Text(http.StatusNotFound, "a front port has /health, /ready, /following and /metrics")
+		return web.Text(http.StatusNotFound, "a front port has /health, /ready, /accepting, /following and /metrics")
 	})
 }
 
-func (f *port) ready(web.Request) (v web.Verdict) {
+func (f *port) readiness(sparesClients bool) (v web.Verdict) {
 	f.prober.refresh()
 	c := paths.Conditions{
 		IsStopping: f.stopping.Load(), IsFull: f.stats.clients.Load() >= int64(f.options.MaxClients),
-		HasExpired: f.dispatcher != nil && f.dispatcher.certificates.hasExpired(),
-		NoPrimary:  f.follower.route.Load().why, HasLink: f.dispatcher != nil && f.dispatcher.hasAllLinks(),
+		SparesClients: sparesClients,
+		HasExpired:    f.dispatcher != nil && f.dispatcher.certificates.hasExpired(),
+		NoPrimary:     f.follower.route.Load().why, HasLink: f.dispatcher != nil && f.dispatcher.hasAllLinks(),
 	}
 	f.prober.use(func(t *paths.Table, now time.Duration) {
 		if reason, detail := t.Obstacle(c, f.timeouts(), now); reason != "" {

@@ -174,7 +174,7 @@ func (p *prober) ask(probe paths.Probe, words ...string) paths.Outcome {
 		return paths.Outcome{Result: paths.Unavailable, Cause: errors.New(cause)}
 	case strings.HasPrefix(answer, "-"):
 		if refusal := core.RefusalOf(answer); !errors.Is(refusal, core.ErrNoSessions) { // QUIT may have been renamed.
-			return paths.Outcome{Result: paths.Refusing, Cause: refusal}
+			return paths.Outcome{Result: paths.Refusing, Cause: refusal, IsFull: errors.Is(refusal, errMaxClients)}
 		}
 	}
 	return paths.Outcome{Result: paths.Serving, IsNoted: answer == "+"+outlook.StrandedWord+"\r\n"}

@@ -23,9 +23,10 @@ func TestReadyFailsWhileThePrimaryServesNoNewClient(t *testing.T) {
 	s.awaitPage("/ready", "200")
 
 	admin := s.connect("CONFIG SET maxclients 1 => OK")
-	s.awaitPage("/ready", "refuses new clients: ERR max number of clients")
+	s.awaitPage("/accepting", "refuses new clients: ERR max number of clients")
+	s.awaitPage("/ready", "200") // A load balancer would cut the client that it has.
 	admin.play("CONFIG SET maxclients 1000 => OK")
-	s.awaitPage("/ready", "200")
+	s.awaitPage("/accepting", "200")
 
 	for _, n := range f.All() {
 		if n != primary {

@@ -141,7 +141,7 @@ func frontOptions() manual.Section {
 		option("--drain-milliseconds", "<ms>", "On SIGTERM or SIGINT, end each connection between two requests, "+
 			"spread over this time. A second signal stops at once."),
 		option("--reload-socket", "<path>", "The Unix socket by which front reload reaches the running front port."),
-		option("--http-port", "<port>", "Serve /health, /ready, /following and /metrics on this port."),
+		option("--http-port", "<port>", "Serve /health, /ready, /accepting, /following and /metrics on this port."),
 		option("--http-bind", "<list>", "Its IP addresses (127.0.0.1). Beyond loopback, /metrics needs the bearer token "+
 			"that is in "+FrontToken+"."),
 		option("--sentinel-user", "<user>", "The ACL user for the sentinels."),

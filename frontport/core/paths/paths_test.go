@@ -193,6 +193,18 @@ func TestFailoverDoesNotEndAnOutage(t *testing.T) {
 	}
 }
 
+func TestOnlyALackOfRoomSparesTheClients(t *testing.T) {
+	for _, isFull := range []bool{false, true} {
+		w := newWorld(plain)
+		w.Follow(plain, w.now)
+		w.Due(w.now)
+		w.Record("a", Outcome{Result: Refusing, Cause: errors.New("cause"), IsFull: isFull}, w.now)
+		if reason := w.obstacle(Conditions{IsFull: true, SparesClients: true}); (reason == "") != isFull {
+			t.Errorf("with a primary that is full (%v), the obstacle is %q", isFull, reason)
+		}
+	}
+}
+
 func TestFrontPortsOwnObstacles(t *testing.T) {
 	w := newWorld(plain)
 	w.pass(step, nil)

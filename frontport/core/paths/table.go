@@ -63,6 +63,8 @@ type Outcome struct {
 	// IsRejected says, for Distrusted, that the certificate is the front port's. A server takes no new session on a
 	// link whose certificate it has stopped accepting.
 	IsRejected bool
+	// IsFull says, for Refusing, that the server has its maxclients.
+	IsFull bool
 	// IsNoted says that the server has taken note of a stranded front port.
 	IsNoted bool
 }
