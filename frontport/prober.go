@@ -3,7 +3,9 @@ package frontport
 import (
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
+	"io"
 	"math/rand/v2"
 	"net"
 	"os"
@@ -11,6 +13,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"valkey/frontend/resp"
@@ -155,15 +158,21 @@ func (p *prober) call(probe paths.Probe, words []string) (answer string, err err
 func (p *prober) ask(probe paths.Probe, words ...string) paths.Outcome {
 	answer, err := p.call(probe, words)
 	_, isUnreached := errors.AsType[unreached](err)
-	_, isUnverified := errors.AsType[*tls.CertificateVerificationError](err)
+	invalid, isInvalid := errors.AsType[x509.CertificateInvalidError](err)
+	_, isUnknown := errors.AsType[x509.UnknownAuthorityError](err)
+	isUnverified := isInvalid || isUnknown
+	passesTLSThrough := probe.UsesTLS && p.port.options.SessionTLS == nil
 	cause, isUnavailable := strings.CutPrefix(strings.TrimSpace(answer), "+"+outlook.UnavailableWord+" ")
 	switch {
 	case isUnreached:
 		return paths.Outcome{Result: paths.Unreachable, Cause: err}
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		return paths.Outcome{Result: paths.Silent, Cause: err}
-	case err != nil && probe.UsesTLS && p.port.options.SessionTLS == nil:
-		// Where the clients' own TLS passes through, the front port's handshake says nothing about theirs.
+	case passesTLSThrough && (errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET)):
+		// A full server closes a connection before the handshake.
+		return paths.Outcome{Result: paths.Refusing, Cause: err, IsFull: true}
+	case passesTLSThrough && err != nil && (!isInvalid || invalid.Reason != x509.Expired):
+		// The clients have certificates and authorities of their own.
 	case isUnverified || isAlert(err):
 		return paths.Outcome{Result: paths.Distrusted, Cause: err, IsRejected: !isUnverified}
 	case err != nil:

@@ -53,7 +53,7 @@ func TestReadyFailsWithAnExpiredCertificate(t *testing.T) {
 	for _, name := range []string{"server", "sentinel", "front"} {
 		issue(name, valid)
 	}
-	serverPort, sentinelPort, httpPort := freePort(t), freePort(t), freePort(t)
+	serverPort, sentinelPort := freePort(t), freePort(t)
 	secured := func(name, port string) []string {
 		return []string{
 			"--tls-port", port, "--tls-cert-file", ca.CertFile(name), "--tls-key-file", ca.KeyFile(name),
@@ -68,10 +68,22 @@ func TestReadyFailsWithAnExpiredCertificate(t *testing.T) {
 	}
 	arguments := append([]string{config}, secured("sentinel", sentinelPort)...)
 	testenv.Spawn(t, exec.Command(testenv.Ours.Tool(t, "valkey-sentinel"), arguments...))
-	startFront(t, "", "--keep-sessions", "--name", "m", "--sentinels", "127.0.0.1:"+sentinelPort, "--http-port", httpPort,
-		"--tls", "--cacert", ca.CAFile(), "--cert", ca.CertFile("front"), "--key", ca.KeyFile("front"))
-	s := &service{t: t, http: "127.0.0.1:" + httpPort}
-	s.awaitPage("/ready", "200")
+	start := func(options ...string) *service {
+		httpPort := freePort(t)
+		startFront(t, "", append(options, "--name", "m", "--sentinels", "127.0.0.1:"+sentinelPort, "--http-port", httpPort,
+			"--tls", "--cacert", ca.CAFile(), "--cert", ca.CertFile("front"), "--key", ca.KeyFile("front"))...)
+		s := &service{t: t, http: "127.0.0.1:" + httpPort}
+		s.awaitPage("/ready", "200")
+		return s
+	}
+	s, relaying := start("--keep-sessions"), start()
+
+	issue("former", expired)
+	for _, c := range []struct{ name, want string }{{"former", "fails on a certificate"}, {"server", "200"}} {
+		says(t, server, "OK", "CONFIG", "SET", "tls-cert-file", ca.CertFile(c.name), "tls-key-file", ca.KeyFile(c.name))
+		s.awaitPage("/ready", c.want)
+		relaying.awaitPage("/ready", c.want)
+	}
 
 	issue("front", expired)
 	s.awaitPage("/ready", "the front port's certificate has expired")
