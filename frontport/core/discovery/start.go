@@ -23,7 +23,9 @@ func (t *Tracker) weighMemory(now time.Duration) {
 	isOverdue := func(s *source) bool { return now-g.beganAt >= succeedAfter && hosts.IsAddress(s.Host) }
 	open := count(t.sources, func(s *source) bool { return g.isSeed(s) && s.isUnasked() && !isOverdue(s) })
 	switch {
-	case opposing > agreeing+open:
+	// If the other seeds are only down, a single stray one may be either a mistake or the first of a new fleet. A wrong
+	// guess would misdirect writes, so neither fleet is served until more seeds answer.
+	case opposing > agreeing+open && 2*opposing >= len(g.seeds):
 		t.givenUp, t.learned = t.learned, nil
 		*g = group{seeds: g.seeds, beganAt: g.beganAt}
 		t.updateSources()

@@ -140,7 +140,7 @@ func TestStrangerAtAMembersAddressIsNotFollowed(t *testing.T) {
 func TestStartServesTheFleetThatTheSeedsLeadTo(t *testing.T) {
 	// A copy of the fleet has the same ids, and Valkey's sentinels have none.
 	for _, id := range []string{"other", "g", ""} {
-		for _, places := range []string{"123", "1"} {
+		for _, places := range []string{"123", "12"} {
 			w := replaced(t)
 			w.run(id, places, "x", 0)
 			w.restart()
@@ -153,15 +153,28 @@ func TestStartServesTheFleetThatTheSeedsLeadTo(t *testing.T) {
 	}
 }
 
+func TestMinorityOfTheSeedsDoesNotReplaceTheLearnedFleet(t *testing.T) {
+	for id, want := range map[string]string{"g": "a", "other": "x"} {
+		w := newWorld(t, "123")
+		w.run("g", "234", "a", 1)
+		w.follows("a")
+		w.stop("234")
+		w.run("other", "1", "x", 0)
+		w.restart()
+		w.follows("")
+		w.run(id, "23", want, 1)
+		w.follows(want)
+	}
+}
+
 func TestSlowSeedStillDecides(t *testing.T) {
 	w := replaced(t)
 	w.restart()
 	w.ask(place('1'))
-	w.ask(place('2'))
 	w.now += succeedAfter - 1
 	w.Tick(w.now)
 	w.dials("123")
-	w.run("other", "3", "x", 0)
+	w.run("other", "23", "x", 0)
 	w.ask(place('3'))
 	w.follows("x")
 }
