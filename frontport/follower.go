@@ -172,12 +172,17 @@ func (f *follower) followAccess() {
 	if next == f.access {
 		return
 	}
+	isReload := f.access != nil || f.options.Standby != nil
 	f.access = next
 	file := fileFor(f.options.Name, next.Sentinels)
 	if file == f.memory.last.file {
 		return
 	}
-	f.tracker.Start(next.Sentinels, f.memory.load(file), f.port.now())
+	if learned := f.memory.load(file); isReload {
+		f.tracker.Continue(next.Sentinels, learned, f.port.now())
+	} else {
+		f.tracker.Start(next.Sentinels, learned, f.port.now())
+	}
 	f.logged = checkin.Fleet{}
 }
 

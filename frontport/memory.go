@@ -62,7 +62,7 @@ func (m *memory) load(file string) checkin.Fleet {
 	if !ok {
 		m.log.Warn().Err(err).Str("file", path).Msg("The learned sentinels are unreadable; starting from --sentinels")
 	} else {
-		m.log.Info().Str("file", path).Msg("The sentinels that were learned earlier will help if --sentinels leads nowhere")
+		m.log.Info().Str("file", path).Msg("The sentinels that were learned earlier have been read")
 	}
 	return roster.Fleet
 }

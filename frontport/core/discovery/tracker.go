@@ -36,14 +36,19 @@ type Answer struct {
 }
 
 // Start begins with a list of seeds, and with what Memory has returned for that list in an earlier process, if
-// anything. A later call keeps the answers of the sentinels that are still asked, and the primary until they name
-// another.
+// anything.
 func (t *Tracker) Start(seeds []Address, learned checkin.Fleet, now time.Duration) {
-	t.group = group{seeds: seeds, beganAt: now}
-	t.learned, t.usesMemory = nil, false
+	t.Continue(seeds, checkin.Fleet{}, now)
 	if len(learned.Members) > 0 {
 		t.learned = &learned
 	}
+}
+
+// Continue is Start for a reload. It stays with the learned fleet, so that all processes of a front port serve the
+// same one. It keeps the answers of the sentinels that are still asked, and the primary until they name another.
+func (t *Tracker) Continue(seeds []Address, learned checkin.Fleet, now time.Duration) {
+	t.group = group{seeds: seeds, fleet: learned, beganAt: now}
+	t.learned, t.usesMemory = nil, false
 	t.reachedAt = cmp.Or(t.reachedAt, now)
 	for _, s := range t.sources {
 		s.hasLeft = false

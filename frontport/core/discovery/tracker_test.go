@@ -167,6 +167,14 @@ func TestMinorityOfTheSeedsDoesNotReplaceTheLearnedFleet(t *testing.T) {
 	}
 }
 
+func TestReloadStaysWithTheFleet(t *testing.T) {
+	w := replaced(t)
+	w.run("other", "123", "x", 0)
+	w.restart()
+	w.Continue(w.seeds, w.learned, w.now)
+	w.follows("a")
+}
+
 func TestSlowSeedStillDecides(t *testing.T) {
 	w := replaced(t)
 	w.restart()
