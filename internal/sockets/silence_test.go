@@ -10,7 +10,7 @@ func TestOnlyUnansweredPacketsAreSilence(t *testing.T) {
 	for name, c := range map[string]struct {
 		repeats, probes uint8
 		sentMs, heardMs uint32
-		window          uint32
+		window, unsent  uint32
 		wantMs          int64
 	}{
 		"first transmission":              {sentMs: 150, heardMs: 9000},
@@ -18,13 +18,14 @@ func TestOnlyUnansweredPacketsAreSilence(t *testing.T) {
 		"one loss after a long rest":      {repeats: 1, sentMs: 150, heardMs: 9000, wantMs: 350},
 		"one direction lost":              {repeats: 3, sentMs: 300, window: 1000, wantMs: 1700},
 		"closed window":                   {probes: 1, sentMs: 9000, heardMs: 5000},
+		"no route":                        {probes: 1, sentMs: 3000, heardMs: 3000, window: 1000, unsent: 9, wantMs: 200},
 		"lost probes":                     {probes: 3, sentMs: 9000, heardMs: 5000, wantMs: 5000},
 		"a peer without room answers":     {repeats: 5, sentMs: 3000, heardMs: 2990},
 		"that answer is still on the way": {repeats: 5, sentMs: 4, heardMs: 3200},
 	} {
 		info := &unix.TCPInfo{
 			Retransmits: c.repeats, Backoff: c.repeats, Rto: 200_000 << c.repeats, Probes: c.probes, Snd_wnd: c.window,
-			Last_data_sent: c.sentMs, Last_ack_recv: c.heardMs, Last_data_recv: c.heardMs,
+			Notsent_bytes: c.unsent, Last_data_sent: c.sentMs, Last_ack_recv: c.heardMs, Last_data_recv: c.heardMs,
 		}
 		if got := silenceOf(info); got.Milliseconds() != c.wantMs {
 			t.Errorf("%s: %v", name, got)

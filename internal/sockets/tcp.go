@@ -89,6 +89,9 @@ func silenceOf(info *unix.TCPInfo) time.Duration {
 	switch {
 	case info.Probes >= lostProbes:
 		return sinceHeard
+	case info.Notsent_bytes > 0 && info.Unacked == 0 && info.Snd_wnd > 0:
+		// Packets that cannot leave this machine, as without a route, are not repeated. The kernel probes instead.
+		return min(sinceHeard, time.Duration(info.Probes)*timeout)
 	case info.Retransmits == 0:
 		return 0
 	case info.Snd_wnd > 0: // The peer has room, so whatever it sends is no excuse. Before Linux 5.4 the field is 0.
