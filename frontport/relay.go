@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"valkey/frontport/core"
 	"valkey/internal/sockets"
 )
 
@@ -189,7 +190,7 @@ func (r *relay) serve(e *end) {
 			_ = unix.Shutdown(int(e.peer.fd), unix.SHUT_WR) // If the server has gone, the next read from it shows that.
 		case !e.dismissed:
 			data := r.buffer[:n]
-			if !isTLSAlert(data) {
+			if !isTLSAlert(data) && !core.IsQuit(data) {
 				e.readAt = r.now
 			}
 			e.spoke = true

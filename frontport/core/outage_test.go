@@ -274,6 +274,19 @@ func TestClientThatHasSentAndClosedOutlastsItsLink(t *testing.T) {
 	}
 }
 
+func TestQuitDoesNotHideThatAClientHasGivenUp(t *testing.T) {
+	for last, want := range map[string]bool{"quit": true, "PING": false} {
+		r := liveRig(t, progressFrame(keep.Idle))
+		r.request("a")
+		r.Now += giveUpMin
+		r.request("*1\r\n$4\r\n" + last + "\r\n")
+		r.client.hasHungUp = true
+		if r.session.hasGivenUp() != want {
+			t.Errorf("after %s, the client has given up: %v", last, !want)
+		}
+	}
+}
+
 func TestTimeUnderBackpressureIsNoWaitForAReply(t *testing.T) {
 	r := liveRig(t, progressFrame(keep.Idle))
 	r.request("a")

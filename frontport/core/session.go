@@ -153,7 +153,9 @@ func (s *Session) readClient() {
 		if s.asksNothing(keep.Idle | keep.Listens) {
 			s.busySince = s.pool.Now
 		}
-		s.readAt = s.pool.Now
+		if !IsQuit(b) {
+			s.readAt = s.pool.Now
+		}
 		s.requests.Push(&s.pool.blocks, b)
 		if isFirst && s.search != nil && s.isCounted {
 			s.search.hurry()

@@ -1,6 +1,7 @@
 package core
 
 import (
+	"bytes"
 	"cmp"
 	"time"
 
@@ -69,6 +70,12 @@ func (f Fleet) Timeouts(wait time.Duration, isSet bool) Timeouts {
 // sent and closed is not, so a short outage or congestion must not cost it its requests.
 func (t *Timeouts) dropsRequests(waited, silence time.Duration) bool {
 	return waited >= giveUpMin || silence >= t.Forgotten
+}
+
+// IsQuit reports whether b is a QUIT alone. Some libraries send one as they give up, so it is not their last request.
+func IsQuit(b []byte) bool {
+	const quit = "*1\r\n$4\r\nQUIT\r\n"
+	return len(b) == len(quit) && bytes.EqualFold(b, []byte(quit))
 }
 
 func (t *Timeouts) pingPeriod() time.Duration { return min(t.Link, outageMin) / 4 }
