@@ -161,6 +161,7 @@ func (p *prober) ask(probe paths.Probe, words ...string) paths.Outcome {
 	invalid, isInvalid := errors.AsType[x509.CertificateInvalidError](err)
 	_, isUnknown := errors.AsType[x509.UnknownAuthorityError](err)
 	isUnverified := isInvalid || isUnknown
+	isCutShort := errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET)
 	passesTLSThrough := probe.UsesTLS && p.port.options.SessionTLS == nil
 	cause, isUnavailable := strings.CutPrefix(strings.TrimSpace(answer), "+"+outlook.UnavailableWord+" ")
 	switch {
@@ -168,8 +169,9 @@ func (p *prober) ask(probe paths.Probe, words ...string) paths.Outcome {
 		return paths.Outcome{Result: paths.Unreachable, Cause: err}
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		return paths.Outcome{Result: paths.Silent, Cause: err}
-	case passesTLSThrough && (errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET)):
-		// A full server closes a connection before the handshake.
+	case probe.UsesTLS && isCutShort && (passesTLSThrough || p.hasLinkTo(probe)):
+		// A full server closes a connection before the handshake. So does a proxy whose server is gone, but then no link
+		// works.
 		return paths.Outcome{Result: paths.Refusing, Cause: err, IsFull: true}
 	case passesTLSThrough && err != nil && (!isInvalid || invalid.Reason != x509.Expired):
 		// The clients have certificates and authorities of their own.
@@ -187,6 +189,10 @@ func (p *prober) ask(probe paths.Probe, words ...string) paths.Outcome {
 		}
 	}
 	return paths.Outcome{Result: paths.Serving, IsNoted: answer == "+"+outlook.StrandedWord+"\r\n"}
+}
+
+func (p *prober) hasLinkTo(probe paths.Probe) bool {
+	return probe.IsOfPrimary && p.port.stats.pools[core.ServingLinks].Load() > 0
 }
 
 // isAlert reports whether the other end has broken a TLS connection off.

@@ -78,6 +78,16 @@ func TestReadyFailsWithAnExpiredCertificate(t *testing.T) {
 	}
 	s, relaying := start("--keep-sessions"), start()
 
+	admin, err := testenv.Dial(server.Addr)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer admin.Close()
+	admin.Do("CONFIG", "SET", "maxclients", 1)
+	relaying.awaitPage("/accepting", "refuses new clients")
+	admin.Do("CONFIG", "SET", "maxclients", 1000)
+	s.awaitPage("/ready", "200")
+
 	issue("former", expired)
 	for _, c := range []struct{ name, want string }{{"former", "fails on a certificate"}, {"server", "200"}} {
 		says(t, server, "OK", "CONFIG", "SET", "tls-cert-file", ca.CertFile(c.name), "tls-key-file", ca.KeyFile(c.name))
