@@ -61,6 +61,7 @@ func (w *flowWatch) look(fd int32, f *flow) (state core.RelayedFlow, isForgotten
 			}
 		})
 	}
+	state.HasPath = f.HasPath()
 	f.keepAliveQuickly(fd, !f.IsInOutage())
 	return state, isForgotten && state.Silence >= w.port.timeouts().Forgotten
 }

@@ -16,6 +16,8 @@ type RelayedFlow struct {
 	Silence time.Duration
 	// Outage is the part of that in which new connections have failed too. It is 0 once one has succeeded.
 	Outage time.Duration
+	// HasPath says that a new connection has succeeded in that silence, and none has failed since.
+	HasPath bool
 	// Unserved is for how long the primary has taken connections without serving them.
 	Unserved time.Duration
 }
@@ -23,8 +25,11 @@ type RelayedFlow struct {
 // EndsRelay reports whether to close the client, and to discard what its connection has not delivered. Nothing tells an
 // idle client from a subscriber.
 func (t *Timeouts) EndsRelay(f RelayedFlow, c RelayedClient) bool {
-	if f.Silence > 0 {
-		if waited, hasLeft := c.HasLeft(); hasLeft && t.dropsRequests(waited, f.Silence) {
+	if lost := f.Silence; lost > 0 {
+		if f.HasPath { // Congestion can silence one connection for long.
+			lost = 0
+		}
+		if waited, hasLeft := c.HasLeft(); hasLeft && t.dropsRequests(waited, lost) {
 			return true
 		}
 	}

@@ -25,6 +25,8 @@ func TestWhenARelayedClientIsClosed(t *testing.T) {
 		"gave up while a packet is lost":    {RelayedFlow{Silence: 1}, gaveUp, true},
 		"sent and closed in a short outage": {RelayedFlow{Silence: limits.Forgotten - 1}, sentAndClosed, false},
 		"sent and closed in a long one":     {RelayedFlow{Silence: limits.Forgotten}, sentAndClosed, true},
+		"sent and closed in congestion":     {RelayedFlow{Silence: limits.Forgotten, HasPath: true}, sentAndClosed, false},
+		"gave up in congestion":             {RelayedFlow{Silence: 1, HasPath: true}, gaveUp, true},
 		"the network has healed":            {flow: RelayedFlow{Silence: time.Hour}},
 		"the outage has lasted the wait":    {flow: RelayedFlow{Silence: time.Hour, Outage: limits.Wait}, want: true},
 		"a client that waits that out":      {RelayedFlow{Outage: time.Hour}, relayedClient{waits: true}, false},

@@ -17,6 +17,9 @@ func (f *Flow) IsSuspect() bool { return f.isSuspect }
 // IsInOutage reports whether new connections fail too.
 func (f *Flow) IsInOutage() bool { return f.isInOutage }
 
+// HasPath reports whether a new connection has succeeded in this silence, and none has failed since.
+func (f *Flow) HasPath() bool { return f.repetitions != 0 }
+
 // Judge is due a few times a second while the connection gets no acknowledgement, and the primary is then to be kept in
 // doubt. repetitions is how often in a row TCP has repeated a packet.
 func (f *Flow) Judge(tally Tally, repetitions int) (isForgotten bool) {
