@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
+	"fmt"
 	"io"
 	"math/rand/v2"
 	"net"
@@ -129,6 +130,8 @@ func (p *prober) try(probe paths.Probe) (o paths.Outcome) {
 	return o
 }
 
+var errNoHandshake = errors.New("the connection was closed before the TLS handshake")
+
 // unreached wraps the error of a probe's dial.
 type unreached struct{ error }
 
@@ -143,16 +146,24 @@ func (p *prober) call(probe paths.Probe, words []string) (answer string, err err
 		return "", unreached{err}
 	}
 	defer context.AfterFunc(p.ctx, func() { _ = plain.Close() })() // Closing interrupts a blocked read.
-	conn := plain
-	if probe.Asks && probe.UsesTLS {
-		conn = tls.Client(plain, p.port.follower.tls.Load())
-	}
-	defer conn.Close()
+	defer plain.Close()
 	if !probe.Asks {
 		return "", nil
 	}
-	_ = conn.SetDeadline(time.Now().Add(paths.ProbeMax)) // This fails only if the connection is closed.
-	return request(conn, resp.AppendCommand(nil, words...))
+	_ = plain.SetDeadline(time.Now().Add(paths.ProbeMax)) // This fails only if the connection is closed.
+	command := resp.AppendCommand(nil, words...)
+	if !probe.UsesTLS {
+		return request(plain, command)
+	}
+	encrypted := tls.Client(plain, p.port.follower.tls.Load())
+	defer encrypted.Close() //nolint:errcheck // The outcome is known by then.
+	switch err := encrypted.HandshakeContext(p.ctx); {
+	case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET):
+		return "", fmt.Errorf("%w: %w", errNoHandshake, err)
+	case err != nil:
+		return "", err
+	}
+	return request(encrypted, command)
 }
 
 func (p *prober) ask(probe paths.Probe, words ...string) paths.Outcome {
@@ -161,7 +172,6 @@ func (p *prober) ask(probe paths.Probe, words ...string) paths.Outcome {
 	invalid, isInvalid := errors.AsType[x509.CertificateInvalidError](err)
 	_, isUnknown := errors.AsType[x509.UnknownAuthorityError](err)
 	isUnverified := isInvalid || isUnknown
-	isCutShort := errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET)
 	passesTLSThrough := probe.UsesTLS && p.port.options.SessionTLS == nil
 	cause, isUnavailable := strings.CutPrefix(strings.TrimSpace(answer), "+"+outlook.UnavailableWord+" ")
 	switch {
@@ -169,7 +179,7 @@ func (p *prober) ask(probe paths.Probe, words ...string) paths.Outcome {
 		return paths.Outcome{Result: paths.Unreachable, Cause: err}
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		return paths.Outcome{Result: paths.Silent, Cause: err}
-	case probe.UsesTLS && isCutShort && (passesTLSThrough || p.hasLinkTo(probe)):
+	case errors.Is(err, errNoHandshake) && (passesTLSThrough || p.hasLinkTo(probe)):
 		// A full server closes a connection before the handshake. So does a proxy whose server is gone, but then no link
 		// works.
 		return paths.Outcome{Result: paths.Refusing, Cause: err, IsFull: true}
