@@ -134,7 +134,7 @@ func (j judge) broken(c cell, r result) (found []finding) {
 	add(theFleet, trace, traces...)
 	add(theFleet, collector, collectorCrashes...)
 	add(theFleet, exit, r.Exits...)
-	if r.Failovers > c.failoversMax() {
+	if r.Failovers > max(c.failoversMax(), crashedServers(r.Traces)) {
 		found = append(found, finding{theFleet, chain, int64(r.Failovers), fmt.Sprint(r.Failovers, " failovers")})
 	}
 	add(theArchive, outage, r.Restores.Outage)

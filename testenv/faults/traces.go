@@ -31,4 +31,14 @@ func findTraces(name, log string) (traces []string) {
 	return traces
 }
 
+// crashedServers counts the traces of servers. Without memory several may end, and each end may need a failover.
+func crashedServers(traces []string) (n int) {
+	for _, trace := range traces {
+		if name, _, _ := strings.Cut(trace, ":"); strings.HasSuffix(name, "server") {
+			n++
+		}
+	}
+	return n
+}
+
 func isCollectorCrash(trace string) bool { return strings.HasSuffix(trace, collectorNote) }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -59,6 +60,7 @@ func TestVerdicts(t *testing.T) {
 		aware     = seen(sentinelAware, traffic.Outcome{Doubled: 1, Errors: eof, Pause: time.Minute})
 		awareLoss = seen(sentinelAware, traffic.Outcome{Lost: 1, Errors: eof})
 		exhausted = result{Traces: []string{"server: fatal error: runtime: out of memory"}}
+		chained   = result{Failovers: 2, Traces: slices.Repeat(exhausted.Traces, 2)}
 		hidden    = result{Traces: []string{exhausted.Traces[0], "server: panic: x"}}
 		collected = result{Traces: []string{"server: fatal error: SIGSEGV" + collectorNote}}
 		relapsed  = result{Traces: []string{collected.Traces[0], collected.Traces[0]}}
@@ -84,6 +86,8 @@ func TestVerdicts(t *testing.T) {
 		{"one failover", crash, "", runs{{Failovers: 1}}, nil, "ok 1+0"},
 		{"two", crash, "", runs{{Failovers: 2}}, nil, "FAIL 1+0 fleet/chain"},
 		{"refused memory", "no-memory/primary/3s", "", runs{exhausted}, nil, "ok 1+0"},
+		{"two servers end", "no-memory/all/3s", "", runs{chained}, nil, "ok 1+0"},
+		{"one ends", "no-memory/all/3s", "", runs{{Failovers: 2, Traces: exhausted.Traces}}, nil, "FAIL 1+0 fleet/chain"},
 		{"exhausted memory", crash, "", runs{exhausted}, nil, "FAIL 1+0 fleet/trace"},
 
 		{"a silent loss", blip, "", runs{lossy}, runs{lossy}, "FAIL 1+1 workers/lost"},
