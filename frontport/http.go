@@ -27,8 +27,8 @@ type stats struct {
 // addRoutes registers the front port's HTTP endpoints with w.
 func (f *port) addRoutes(w *web.Server) {
 	w.Check("/health", func(web.Request) web.Verdict { return web.Verdict{} })
-	w.Check("/ready", func(web.Request) web.Verdict { return f.readiness(f.stats.clients.Load() > 0) })
-	w.Check("/accepting", func(web.Request) web.Verdict { return f.readiness(false) })
+	w.Check("/ready", func(web.Request) web.Verdict { return f.readiness(false) })
+	w.Check("/accepting", func(web.Request) web.Verdict { return f.readiness(true) })
 	// This is no part of /ready: an outage of the sentinels would take every front port out of service.
 	w.Check("/following", func(web.Request) (v web.Verdict) {
 		if f.follower.contact.Load().Reached == 0 {
@@ -42,13 +42,13 @@ func (f *port) addRoutes(w *web.Server) {
 	})
 }
 
-func (f *port) readiness(sparesClients bool) (v web.Verdict) {
+func (f *port) readiness(needsRoom bool) (v web.Verdict) {
 	f.prober.refresh()
 	c := paths.Conditions{
 		IsStopping: f.stopping.Load(), IsFull: f.stats.clients.Load() >= int64(f.options.MaxClients),
-		SparesClients: sparesClients,
-		HasExpired:    f.dispatcher != nil && f.dispatcher.certificates.hasExpired(),
-		NoPrimary:     f.follower.route.Load().why, HasLink: f.dispatcher != nil && f.dispatcher.hasAllLinks(),
+		NeedsRoom:  needsRoom,
+		HasExpired: f.dispatcher != nil && f.dispatcher.certificates.hasExpired(),
+		NoPrimary:  f.follower.route.Load().why, HasLink: f.dispatcher != nil && f.dispatcher.hasAllLinks(),
 	}
 	f.prober.use(func(t *paths.Table, now time.Duration) {
 		if reason, detail := t.Obstacle(c, f.timeouts(), now); reason != "" {

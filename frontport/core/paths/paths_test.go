@@ -193,13 +193,13 @@ func TestFailoverDoesNotEndAnOutage(t *testing.T) {
 	}
 }
 
-func TestOnlyALackOfRoomSparesTheClients(t *testing.T) {
+func TestLackOfRoomIsNoObstacleUnlessAskedFor(t *testing.T) {
 	for _, isFull := range []bool{false, true} {
 		w := newWorld(plain)
 		w.Follow(plain, w.now)
 		w.Due(w.now)
 		w.Record("a", Outcome{Result: Refusing, Cause: errors.New("cause"), IsFull: isFull}, w.now)
-		if reason := w.obstacle(Conditions{IsFull: true, SparesClients: true}); (reason == "") != isFull {
+		if reason := w.obstacle(Conditions{IsFull: true}); (reason == "") != isFull {
 			t.Errorf("with a primary that is full (%v), the obstacle is %q", isFull, reason)
 		}
 	}
@@ -209,7 +209,8 @@ func TestFrontPortsOwnObstacles(t *testing.T) {
 	w := newWorld(plain)
 	w.pass(step, nil)
 	for word, c := range map[string]Conditions{
-		"shutting down": {IsStopping: true}, "maxclients": {IsFull: true}, "expired": {HasExpired: true, HasLink: true},
+		"shutting down": {IsStopping: true}, "maxclients": {IsFull: true, NeedsRoom: true},
+		"expired": {HasExpired: true, HasLink: true},
 	} {
 		if reason := w.obstacle(c); !strings.Contains(reason, word) {
 			t.Errorf("%+v: the obstacle is %q", c, reason)
