@@ -27,6 +27,7 @@ func (t *Tracker) weighMemory(now time.Duration) {
 	// guess would misdirect writes, so neither fleet is served until more seeds answer.
 	case opposing > agreeing+open && 2*opposing >= len(g.seeds):
 		t.givenUp, t.learned = t.learned, nil
+		t.isMemoryWrong = true
 		*g = group{seeds: g.seeds, beganAt: g.beganAt}
 		t.updateSources()
 	case t.usesMemory:

@@ -41,6 +41,11 @@ func (w *world) restart() {
 	w.Start(w.seeds, w.learned, w.now)
 }
 
+func (w *world) reload() {
+	w.restart()
+	w.Continue(w.seeds, w.learned, w.now)
+}
+
 // run starts sentinels at the places. Without an id they are stock. Their own ids derive from the id's first letter.
 func (w *world) run(id, places, primary string, epoch uint64) {
 	fleet := checkin.Fleet{Group: id, Servers: []string{primary}}
@@ -146,8 +151,11 @@ func TestStartServesTheFleetThatTheSeedsLeadTo(t *testing.T) {
 			w.restart()
 			w.dials("123")
 			w.follows("x")
-			if fleet := w.GivenUp(); fleet == nil || fleet.Group != "g" || w.GivenUp() != nil {
-				t.Errorf("%q at %s: the fleet that is given up is %v, or is named twice", id, places, fleet)
+			givenUp, again := w.GivenUp(), w.GivenUp()
+			w.reload()
+			w.follows("x")
+			if givenUp == nil || givenUp.Group != "g" || again != nil {
+				t.Errorf("%q at %s: the fleet that is given up is %v, or is named twice", id, places, givenUp)
 			}
 		}
 	}
@@ -170,8 +178,7 @@ func TestMinorityOfTheSeedsDoesNotReplaceTheLearnedFleet(t *testing.T) {
 func TestReloadStaysWithTheFleet(t *testing.T) {
 	w := replaced(t)
 	w.run("other", "123", "x", 0)
-	w.restart()
-	w.Continue(w.seeds, w.learned, w.now)
+	w.reload()
 	w.follows("a")
 }
 
