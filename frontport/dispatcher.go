@@ -99,7 +99,7 @@ func (d *dispatcher) admit(client net.Conn) (taken bool) {
 		return false
 	}
 	waited := time.Since(began)
-	if attempts == 1 && waited < dialMax {
+	if attempts == 1 { // A slow answer comes from a busy primary, which serves clients that have left.
 		waited = 0
 	}
 	client, failure := d.secure(client, &from)

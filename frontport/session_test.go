@@ -6,8 +6,10 @@ import (
 	"io"
 	"math/rand/v2"
 	"net"
+	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -118,6 +120,27 @@ func TestClientThatLeavesBetweenServersIsNotResumed(t *testing.T) {
 	if replies, _ := io.ReadAll(c); len(replies) > 0 {
 		t.Errorf("the successor has answered %d bytes", len(replies))
 	}
+}
+
+func TestFirstClientOfABusyPrimaryMaySendAndClose(t *testing.T) {
+	t.Parallel()
+	server := &linkless{takes: 1 << 30}
+	var busy sync.Once
+	primary := serve(t, func(c net.Conn) {
+		busy.Do(func() { time.Sleep(2 * dialMax) })
+		server.handle(c)
+	})
+	l := listen(t)
+	start(t, l, primary, func(o *Options) {
+		o.KeepSessions = true
+		o.Standby = func() bool { return true } // No client is taken before the primary is known.
+	})
+	c := connect(t, l)
+	_, err := io.WriteString(c, "a")
+	if err := errors.Join(err, c.CloseWrite()); err != nil {
+		t.Fatal(err)
+	}
+	expect(t, c, "a")
 }
 
 // awaitDelivery waits until the peer's socket has received all that c has sent, its FIN included.

@@ -40,7 +40,7 @@ func (r *portProcess) admit(client *wire) {
 		entry = core.Entry{Local: netip.AddrPortFrom(netip.IPv6Loopback(), frontPortNumber)}
 	}
 	waited := r.w.Now - client.acceptedAt
-	if !client.hasRetried && waited < dialMax {
+	if !client.hasRetried {
 		waited = 0
 	}
 	client.socket.wake = client.wake
