@@ -182,6 +182,16 @@ func TestNewPrimaryInheritsOnlyTheFailuresOfItsPath(t *testing.T) {
 	}
 }
 
+func TestBusyPrimaryIsNoObstacleBeyondAShortWait(t *testing.T) {
+	patient := core.Fleet{Settings: timers.Settings{DownAfter: 30 * time.Second}}.Timeouts(5*time.Second, false)
+	w := newWorld(plain)
+	w.results["a"] = Silent
+	w.pass(30*time.Second, w.poll)
+	if reason, _ := w.Obstacle(Conditions{}, &patient, w.now); reason != "" {
+		t.Errorf("the obstacle is %q", reason)
+	}
+}
+
 func TestFailoverDoesNotEndAnOutage(t *testing.T) {
 	w := newWorld(plain)
 	w.results["a"], w.results["b"] = Unreachable, Unreachable

@@ -48,7 +48,7 @@ func (t *Table) Obstacle(c Conditions, timeouts *core.Timeouts, now time.Duratio
 	case c.HasLink && !last.IsRejected && !t.paths[t.scene.Primary].hasFailedClient:
 	case last.Result == Distrusted:
 		reason = "the TLS handshake with the primary fails on a certificate"
-	case last.Result == Silent && outlasts(timeouts.BusyFailover):
+	case last.Result == Silent && now-since >= timeouts.BusyFailover: // Until then it may only be busy.
 		reason = "the primary is silent"
 	case last.Result == Unreachable && outlasts(timeouts.Failover):
 		reason = "the primary cannot be reached"
