@@ -31,7 +31,8 @@ func (f *follower) scene(c *discovery.Contact, fleet *checkin.Fleet) paths.Scene
 	}
 	switch {
 	case fleet.Group != "":
-		s.Servers, s.UsesTLS = fleet.Servers, fleet.UsesTLS
+		s.Servers = fleet.Servers
+		s.UsesTLS = fleet.UsesTLS || f.options.SessionTLS != nil // Kept sessions use it even if the servers do not.
 	case r.keepsSessions(): // Without a roster, only that shows whether the primary uses TLS.
 		s.UsesTLS = f.options.SessionTLS != nil
 	default:
