@@ -127,7 +127,7 @@ func TestFirstClientOfABusyPrimaryMaySendAndClose(t *testing.T) {
 	server := &linkless{takes: 1 << 30}
 	var busy sync.Once
 	primary := serve(t, func(c net.Conn) {
-		busy.Do(func() { time.Sleep(2 * dialMax) })
+		busy.Do(func() { time.Sleep(2 * dialMax) }) //nolint:forbidigo // The delay is the fault, and awaits nothing.
 		server.handle(c)
 	})
 	l := listen(t)
