@@ -174,9 +174,10 @@ func TestRoleFitsInOnApplicationsMachines(t *testing.T) {
 	s.refuses("no-such-option", onlyApplications)
 	taken.wantWorking("a wrong option")
 	beside.wantWorking("the purge of the other Valkey")
-	taken.vars.Options = "--http-port 8400"
+	taken.vars.Options = "--http-port 8400 --bind 0.0.0.0"
 	s.apply("another option", true, onlyApplications)
 	wantTexts(t, taken.run("grep OPTIONS "+frontFile), "--maxclients=77 --http-port 8400")
+	wantTexts(t, taken.run("grep VALKEY_FRONT_WAIT_OUT_OUTAGES "+frontFile), "all")
 	taken.vars.Options, beside.vars.Port = "", "0"
 	s.apply("a removed option and front port", true, onlyApplications)
 	wantTexts(t, taken.run("grep OPTIONS "+frontFile), `--maxclients=77"`)
