@@ -178,7 +178,8 @@ func (f *follower) followAccess() {
 	if file == f.memory.last.file {
 		return
 	}
-	if learned := f.memory.load(file); isReload {
+	learned := f.memory.load(file)
+	if isReload {
 		f.tracker.Continue(next.Sentinels, learned, f.port.now())
 	} else {
 		f.tracker.Start(next.Sentinels, learned, f.port.now())

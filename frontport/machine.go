@@ -69,6 +69,9 @@ func readNetworks() (networks []netip.Prefix, err error) {
 	return networks, nil
 }
 
+// bridgeAttribute is netlink's "IFLA_MASTER": the index of the bridge that a device is a port of.
+const bridgeAttribute = 10
+
 // readBridges tells, by interface index, whether all ports of a bridge are veth devices, as those of Docker's and
 // Podman's are. Any other port may lead to another machine.
 func readBridges() (isForContainers map[int]bool, err error) {
@@ -86,13 +89,14 @@ func readBridges() (isForContainers map[int]bool, err error) {
 		bridge, isVeth := 0, false
 		for _, a := range attributes {
 			switch a.Attr.Type {
-			case unix.IFLA_MASTER:
+			case bridgeAttribute:
 				bridge = int(binary.NativeEndian.Uint32(a.Value))
 			case unix.IFLA_LINKINFO: // Its first nested attribute is the kind of device.
 				isVeth = len(a.Value) > unix.SizeofRtAttr && bytes.HasPrefix(a.Value[unix.SizeofRtAttr:], []byte("veth\x00"))
 			}
 		}
-		if soFar, isKnown := isForContainers[bridge]; bridge != 0 {
+		if bridge != 0 {
+			soFar, isKnown := isForContainers[bridge]
 			isForContainers[bridge] = isVeth && (soFar || !isKnown)
 		}
 	}
