@@ -70,7 +70,7 @@ func (t *stream) resume(f *mux.Frame) {
 		return
 	}
 	k.outbox.Confirm(&t.account, s.recoveryPoints.confirmed.recoveryPoints) // The last one may have been lost.
-	// So has any end of the input, since a server that has it refuses the stream.
+	// The server has not seen the end of the input, or it would have refused the stream.
 	s.requests.endIsSent = false
 	s.advance()
 }
