@@ -11,12 +11,12 @@ import (
 )
 
 func TestMachineHasItsAddressesAndItsContainers(t *testing.T) {
-	if _, err := exec.LookPath("ip"); err != nil {
-		t.Skip("ip is missing; install iproute2")
-	}
 	runtime.LockOSThread() // It is never unlocked, so the thread ends with the test, and its namespace with it.
 	if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
 		t.Skip("only root may make a network namespace:", err)
+	}
+	if _, err := exec.LookPath("ip"); err != nil {
+		t.Skip("ip is missing; install iproute2")
 	}
 	ip := exec.Command("ip", "-batch", "-")
 	ip.Stdin = strings.NewReader(`link add eth0 type veth peer name router
