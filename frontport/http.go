@@ -42,13 +42,13 @@ func (f *port) addRoutes(w *web.Server) {
 	})
 }
 
-func (f *port) readiness(needsRoom bool) (v web.Verdict) {
+func (f *port) readiness(isForAccepting bool) (v web.Verdict) {
 	f.prober.refresh()
 	c := paths.Conditions{
 		IsStopping: f.stopping.Load(), IsFull: f.stats.clients.Load() >= int64(f.options.MaxClients),
-		NeedsRoom:  needsRoom,
-		HasExpired: f.dispatcher != nil && f.dispatcher.certificates.hasExpired(),
-		NoPrimary:  f.follower.route.Load().why, HasLink: f.dispatcher != nil && f.dispatcher.hasAllLinks(),
+		IsForAccepting: isForAccepting,
+		HasExpired:     f.dispatcher != nil && f.dispatcher.certificates.hasExpired(),
+		NoPrimary:      f.follower.route.Load().why, HasLink: f.dispatcher != nil && f.dispatcher.hasAllLinks(),
 	}
 	f.prober.use(func(t *paths.Table, now time.Duration) {
 		if reason, detail := t.Obstacle(c, f.timeouts(), now); reason != "" {

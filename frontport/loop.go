@@ -56,7 +56,7 @@ func newLoop(d *dispatcher, index int) (*loop, error) {
 	}
 	l := &loop{
 		poller: p, dispatcher: d, index: index, jobs: make(chan func(), handedMax),
-		input: make([]byte, core.LinkReadMax), started: time.Now(),
+		input: make([]byte, core.LinkReadMax), started: d.port.started,
 		ownLinks: ownLinks{watcher: flowWatch{port: d.port}, byWire: map[*wire]*ownLink{}},
 	}
 	l.pool = core.NewPool(&poolShell{loop: l}, d.port.options.Name)
@@ -111,6 +111,7 @@ func (l *loop) run(ctx context.Context) {
 		}
 		l.watchWait = l.ownLinks.failForgotten()
 		l.pool.EndTurn()
+		l.dispatcher.port.prober.replied(l.pool.HeardAt)
 		now := time.Since(l.started)
 		l.pacer.End(now, now-l.pool.Now)
 		l.served = 0

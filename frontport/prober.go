@@ -31,6 +31,8 @@ type prober struct {
 	// unavailableSince is since when the primary has said that it does not serve, or 0. The event loops read it in each
 	// turn.
 	unavailableSince atomic.Int64
+	// repliedAt is the next argument of paths.Table.Replied. The event loops write it without a lock.
+	repliedAt atomic.Int64
 
 	mu    sync.Mutex
 	table paths.Table
@@ -48,6 +50,7 @@ func (p *prober) use(f func(t *paths.Table, now time.Duration)) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	now := p.port.now()
+	p.table.Replied(time.Duration(p.repliedAt.Load()))
 	f(&p.table, now)
 	p.unavailableSince.Store(int64(p.table.UnavailableSince()))
 	if p.ctx.Err() != nil {
@@ -66,6 +69,13 @@ func (p *prober) follow(scene paths.Scene) {
 			t.Doubt(paths.ProbeEvery)
 		}
 	})
+}
+
+// replied is due when the primary has sent something. It rarely writes, since all event loops share the value.
+func (p *prober) replied(at time.Duration) {
+	if at-time.Duration(p.repliedAt.Load()) >= watchEvery {
+		p.repliedAt.Store(int64(at))
+	}
 }
 
 // dialFailed is due when a dial of the primary has failed.
@@ -146,7 +156,14 @@ func (p *prober) call(probe paths.Probe, words []string) (answer string, err err
 		return "", unreached{err}
 	}
 	defer context.AfterFunc(p.ctx, func() { _ = plain.Close() })() // Closing interrupts a blocked read.
-	defer plain.Close()
+	conn := plain
+	defer func() {
+		if probe.IsOfPrimary && errors.Is(err, os.ErrDeadlineExceeded) {
+			p.port.running.Go(func() { p.awaitLateAnswer(probe, conn, plain) })
+		} else {
+			_ = conn.Close() // The outcome is known by now.
+		}
+	}()
 	if !probe.Asks {
 		return "", nil
 	}
@@ -156,7 +173,7 @@ func (p *prober) call(probe paths.Probe, words []string) (answer string, err err
 		return request(plain, command)
 	}
 	encrypted := tls.Client(plain, p.port.follower.tls.Load())
-	defer encrypted.Close() //nolint:errcheck // The outcome is known by then.
+	conn = encrypted
 	switch err := encrypted.HandshakeContext(p.ctx); {
 	case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET):
 		return "", fmt.Errorf("%w: %w", errNoHandshake, err)
@@ -164,6 +181,16 @@ func (p *prober) call(probe paths.Probe, words []string) (answer string, err err
 		return "", err
 	}
 	return request(encrypted, command)
+}
+
+// awaitLateAnswer closes conn once a byte has come on plain, which carries it, or after paths.LateAnswerMax.
+func (p *prober) awaitLateAnswer(probe paths.Probe, conn, plain net.Conn) {
+	defer context.AfterFunc(p.ctx, func() { _ = plain.Close() })() // Closing interrupts a blocked read.
+	defer conn.Close()
+	_ = plain.SetDeadline(time.Now().Add(paths.LateAnswerMax)) // This fails only if the connection is closed.
+	if n, _ := plain.Read(make([]byte, core.RefusalBytesMax)); n > 0 {
+		p.use(func(t *paths.Table, now time.Duration) { t.AnsweredLate(probe.Address, now) })
+	}
 }
 
 func (p *prober) ask(probe paths.Probe, words ...string) paths.Outcome {

@@ -4,6 +4,7 @@ import (
 	"io"
 	"net"
 	"testing"
+	"time"
 
 	"github.com/rs/zerolog"
 
@@ -31,5 +32,28 @@ func TestProbeTellsHowAServerAnswers(t *testing.T) {
 	}
 	if got := p.try(paths.Probe{Address: gone(t).String()}); got.Result != paths.Unreachable {
 		t.Errorf("a closed port gives %+v", got)
+	}
+}
+
+func TestProbeHearsAnAnswerThatComesAfterItsTimeout(t *testing.T) {
+	isFree := make(chan struct{})
+	server := serve(t, func(c net.Conn) {
+		select {
+		case <-isFree:
+			_, _ = io.WriteString(c, "+OK\r\n")
+		case <-t.Context().Done():
+		}
+	}).String()
+	p := newProber(t.Context(), &port{options: Options{Log: zerolog.Nop()}, follower: new(follower), started: time.Now()})
+	probe := paths.Probe{Address: server, IsOfPrimary: true, Asks: true}
+	p.table.Follow(paths.Scene{Primary: server, Servers: []string{server}, CanAsk: true}, 1)
+	p.table.Due(1)
+	outcome := p.try(probe)
+	p.use(func(t *paths.Table, _ time.Duration) { t.Record(server, outcome, time.Hour) }) // So no other probe is due.
+	freedAt := p.port.now()
+	close(isFree)
+	p.port.running.Wait()
+	if last, since := p.table.Failure(); last.Result != paths.Silent || since < freedAt {
+		t.Errorf("after an answer at %v, the outcome is %+v since %v", freedAt, last, since)
 	}
 }

@@ -195,6 +195,9 @@ func (r *relay) serve(e *end) {
 			}
 			e.spoke = true
 			e.spokeLast, e.peer.spokeLast = true, false
+			if e.isServer {
+				r.port.prober.replied(r.now)
+			}
 			if e.isServer && r.port.follower.isMoving.Load() {
 				data = e.withhold(data)
 			}

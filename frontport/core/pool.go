@@ -19,6 +19,8 @@ type Pool struct {
 	Waiters  Waiters
 	// Unavailable is for how long the primary has said that it does not serve, or 0.
 	Unavailable time.Duration
+	// HeardAt is when the primary last sent something on a shared link. Only the pool sets it.
+	HeardAt time.Duration
 
 	shell Shell
 	// name is the sentinels' name for the primary.

@@ -74,6 +74,9 @@ func (w *watch) ping() {
 
 func (w *watch) hear() {
 	w.heardAt = w.link.pool.Now
+	if !w.isFormer && !w.isUnreachable() {
+		w.link.pool.HeardAt = w.heardAt
+	}
 	if w.isUnreachable() {
 		w.askKernel()
 	}

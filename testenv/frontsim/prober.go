@@ -80,6 +80,7 @@ func (r *portProcess) serveReady(reply func(cause string)) {
 		conditions := paths.Conditions{
 			HasExpired: r.w.Now < r.port.expiredUntil, HasLink: r.metrics[core.ServingLinks] > 0,
 		}
+		r.paths.Replied(r.pool.HeardAt)
 		cause, _ := r.paths.Obstacle(conditions, &r.pool.Timeouts, r.w.Now)
 		reply(cause)
 	})

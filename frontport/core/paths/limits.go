@@ -10,6 +10,8 @@ const (
 	DoubtEvery = time.Second
 	// ProbeMax limits a probe's dial, and then its answer. It allows for one lost packet.
 	ProbeMax = 1500 * time.Millisecond
+	// LateAnswerMax is how much longer a probe of the primary listens after it has counted as Silent.
+	LateAnswerMax = 30 * time.Second
 	// isolationNotice is how long sentinels are silent before they count as out of reach. Only then is a primary probed
 	// that is cut off together with its front port, and its clients have waited meanwhile.
 	isolationNotice = 2 * time.Second

@@ -219,7 +219,7 @@ func TestFrontPortsOwnObstacles(t *testing.T) {
 	w := newWorld(plain)
 	w.pass(step, nil)
 	for word, c := range map[string]Conditions{
-		"shutting down": {IsStopping: true}, "maxclients": {IsFull: true, NeedsRoom: true},
+		"shutting down": {IsStopping: true}, "maxclients": {IsFull: true, IsForAccepting: true},
 		"expired": {HasExpired: true, HasLink: true},
 	} {
 		if reason := w.obstacle(c); !strings.Contains(reason, word) {
@@ -241,6 +241,34 @@ func TestFlowIsForgottenOnlyWhileNewConnectionsSucceed(t *testing.T) {
 		tally.connected++
 		if f.Judge(tally, 9+repetitions) != want || f.IsInOutage() {
 			t.Errorf("%d repetitions after the outage, it is forgotten: %v", repetitions, !want)
+		}
+	}
+}
+
+func TestPrimaryIsSilentOnlySinceItsLastAnswer(t *testing.T) {
+	for name, c := range map[string]struct {
+		answer      func(w *world)
+		isAccepting bool
+	}{
+		"to a probe":  {func(w *world) { w.AnsweredLate("a", w.now) }, true},
+		"to a client": {func(w *world) { w.Replied(w.now) }, false},
+	} {
+		w := newWorld(plain)
+		w.results["a"] = Silent
+		for range 10 {
+			w.pass(4*time.Second, w.poll)
+			reason, lost := w.obstacle(Conditions{}), w.Lost(timeouts.BusyFailover, w.now)
+			if unserved := w.now - w.UnservedSince(); reason != "" || len(lost) > 0 || unserved != 4*time.Second {
+				t.Fatalf("%s: the obstacle is %q, %v are lost, and clients are unserved for %v", name, reason, lost, unserved)
+			}
+			c.answer(w)
+		}
+		if reason := w.obstacle(Conditions{IsForAccepting: true}); (reason == "") != c.isAccepting {
+			t.Errorf("%s: the obstacle for /accepting is %q", name, reason)
+		}
+		w.pass(timeouts.Wait, w.poll)
+		if reason := w.obstacle(Conditions{}); !strings.Contains(reason, "silent") {
+			t.Errorf("%s: when the answers have ended, the obstacle is %q", name, reason)
 		}
 	}
 }

@@ -11,9 +11,9 @@ type Conditions struct {
 	IsStopping bool
 	// IsFull says that the front port has its most clients.
 	IsFull bool
-	// NeedsRoom makes an obstacle of maxclients, here or on the primary. It is not set for /ready, since a load balancer
-	// may cut the clients of a front port that is not ready, although they are served.
-	NeedsRoom bool
+	// IsForAccepting also makes an obstacle of what leaves some clients served, such as maxclients. It is not set for
+	// /ready, since a load balancer may cut all clients of a front port that is not ready.
+	IsForAccepting bool
 	// HasExpired says so of the certificate that it shows to clients.
 	HasExpired bool
 	// NoPrimary says why no sentinel has named a primary.
@@ -33,14 +33,17 @@ func (t *Table) Obstacle(c Conditions, timeouts *core.Timeouts, now time.Duratio
 		return "no sentinel has named a primary", c.NoPrimary
 	case c.HasExpired:
 		return "the front port's certificate has expired", ""
-	case c.IsFull && c.NeedsRoom:
+	case c.IsFull && c.IsForAccepting:
 		return "the front port has reached its --maxclients", ""
 	}
 	// New clients wait for a failover, so a failure that one may end counts only after that time.
 	last, since := t.Failure()
+	if last.Result == Silent && !c.IsForAccepting {
+		since = t.UnservedSince()
+	}
 	outlasts := func(failover time.Duration) bool { return now-since >= min(failover, timeouts.Wait) }
 	switch {
-	case last.IsFull && !c.NeedsRoom:
+	case last.IsFull && !c.IsForAccepting:
 	case last.Result == Refusing:
 		reason = "the primary refuses new clients"
 	case last.Result == Unavailable && outlasts(timeouts.BusyFailover):

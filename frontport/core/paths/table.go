@@ -16,6 +16,8 @@ type Table struct {
 
 	scene Scene
 	paths map[string]*path
+	// repliedAt is when the primary last sent something to a client or on a link.
+	repliedAt time.Duration
 }
 
 // Scene is what the sentinels have told the front port.
@@ -206,6 +208,17 @@ func (t *Table) Record(address string, o Outcome, now time.Duration) (isLost boo
 	return p.misses == lostAfterProbes
 }
 
+// AnsweredLate says that a server has answered a probe that was recorded as Silent. A server that goes from one slow
+// command to the next may answer no probe in time, so its silence begins again here.
+func (t *Table) AnsweredLate(address string, now time.Duration) {
+	if p := t.paths[address]; p != nil && p.last.Result == Silent && p.failingSince != 0 {
+		p.failingSince = now
+	}
+}
+
+// Replied says when the primary last sent something to a client or on a link.
+func (t *Table) Replied(at time.Duration) { t.repliedAt = max(t.repliedAt, at) }
+
 func (t *Table) pauseAfter(address string, p *path) time.Duration {
 	isFailing := p.misses > 0 || address == t.scene.Primary && p.last.Result != Serving
 	pause := ProbeEvery
@@ -257,10 +270,10 @@ func (t *Table) UnavailableSince() time.Duration {
 	}
 }
 
-// UnservedSince is UnavailableSince, but also counts a primary that is Silent.
+// UnservedSince is UnavailableSince, but also counts a primary that is Silent to its clients too.
 func (t *Table) UnservedSince() time.Duration {
 	if last, since := t.Failure(); last.Result == Silent {
-		return since
+		return max(since, t.repliedAt)
 	}
 	return t.UnavailableSince()
 }
@@ -268,8 +281,8 @@ func (t *Table) UnservedSince() time.Duration {
 // Lost returns those of Scene.Servers that the front port does not reach. One that is Silent may only be busy, so it
 // counts just if it is the primary, and has been so for longer than the sentinels would allow.
 func (t *Table) Lost(busyFailover, now time.Duration) (addresses []string) {
-	last, since := t.Failure()
-	isMute := last.Result == Silent && now-since >= busyFailover
+	last, _ := t.Failure()
+	isMute := last.Result == Silent && now-t.UnservedSince() >= busyFailover
 	for _, address := range t.scene.Servers {
 		if t.paths[address].misses >= lostAfterProbes || isMute && address == t.scene.Primary {
 			addresses = append(addresses, address)
