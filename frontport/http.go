@@ -49,6 +49,7 @@ func (f *port) readiness(isForAccepting bool) (v web.Verdict) {
 		IsForAccepting: isForAccepting,
 		HasExpired:     f.dispatcher != nil && f.dispatcher.certificates.hasExpired(),
 		NoPrimary:      f.follower.route.Load().why, HasLink: f.dispatcher != nil && f.dispatcher.hasAllLinks(),
+		HasSilentLink: f.silentLinks() > 0, KeepsSessions: f.options.KeepSessions,
 	}
 	f.prober.use(func(t *paths.Table, now time.Duration) {
 		if reason, detail := t.Obstacle(c, f.timeouts(), now); reason != "" {

@@ -97,7 +97,7 @@ func TestServerIsLostAfterTwoMisses(t *testing.T) {
 	}
 }
 
-func TestReadinessFailsOnceNoFailoverCanExplainIt(t *testing.T) {
+func TestAcceptingFailsOnceNoFailoverCanExplainIt(t *testing.T) {
 	for result, c := range map[Result]struct {
 		after       time.Duration
 		word        string
@@ -112,25 +112,52 @@ func TestReadinessFailsOnceNoFailoverCanExplainIt(t *testing.T) {
 		w := newWorld(plain)
 		w.results["a"] = result
 		w.pass(c.after, func() {
-			if reason := w.obstacle(Conditions{}); reason != "" {
+			if reason := w.obstacle(Conditions{IsForAccepting: true}); reason != "" {
 				t.Fatalf("result %d: after %v, %s", result, w.now, reason)
 			}
 		})
 		w.pass(step, nil)
-		if reason := w.obstacle(Conditions{}); !strings.Contains(reason, c.word) {
+		if reason := w.obstacle(Conditions{IsForAccepting: true}); !strings.Contains(reason, c.word) {
 			t.Errorf("result %d: the obstacle is %q", result, reason)
 		}
-		if reason := w.obstacle(Conditions{HasLink: true}); (reason == "") != c.isLinkOfUse {
+		if reason := w.obstacle(Conditions{IsForAccepting: true, HasLink: true}); (reason == "") != c.isLinkOfUse {
 			t.Errorf("result %d: with a link, the obstacle is %q", result, reason)
 		}
 		w.DialFailed()
-		if w.obstacle(Conditions{HasLink: true}) == "" {
+		if w.obstacle(Conditions{IsForAccepting: true, HasLink: true}) == "" {
 			t.Errorf("result %d: a link hides that a client needs another", result)
 		}
 		w.results["a"] = Serving
 		w.pass(DoubtEvery+step, w.poll)
-		if reason := w.obstacle(Conditions{}); reason != "" {
+		if reason := w.obstacle(Conditions{IsForAccepting: true}); reason != "" {
 			t.Errorf("result %d: afterwards, %s", result, reason)
+		}
+	}
+}
+
+func TestReadyLastsWhileClientsCanWait(t *testing.T) {
+	kept, cutOff := Conditions{KeepsSessions: true}, Conditions{KeepsSessions: true, HasSilentLink: true}
+	for _, c := range []struct {
+		result     Result
+		conditions Conditions
+		lasts      time.Duration
+	}{
+		{Unreachable, Conditions{}, timeouts.Wait},
+		{Unreachable, kept, timeouts.Wait},
+		{Unreachable, cutOff, timeouts.Failover},
+		{Silent, Conditions{}, timeouts.Wait},
+		{Silent, cutOff, timeouts.BusyFailover},
+		{Unavailable, kept, timeouts.Wait},
+		{Unavailable, Conditions{}, timeouts.BusyFailover},
+	} {
+		w := newWorld(plain)
+		w.pass(time.Minute, w.poll)
+		w.results["a"] = c.result
+		w.pass(c.lasts-DoubtEvery-step, w.poll)
+		before := w.obstacle(c.conditions)
+		w.pass(DoubtEvery+2*step, w.poll)
+		if after := w.obstacle(c.conditions); before != "" || after == "" {
+			t.Errorf("%+v: the obstacle is %q before that time, and %q after it", c, before, after)
 		}
 	}
 }

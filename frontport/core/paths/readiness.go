@@ -21,6 +21,9 @@ type Conditions struct {
 	// HasLink says that each thread has a working link for new sessions, which then need no new connection. A failed
 	// dial shows that some do all the same.
 	HasLink bool
+	// HasSilentLink says that the primary does not answer on a link, or would not on a new one.
+	HasSilentLink bool
+	KeepsSessions bool
 }
 
 // Obstacle says why a new client cannot be served. The reason is "" if it can. It has only fixed words, whereas the
@@ -36,30 +39,47 @@ func (t *Table) Obstacle(c Conditions, timeouts *core.Timeouts, now time.Duratio
 	case c.IsFull && c.IsForAccepting:
 		return "the front port has reached its --maxclients", ""
 	}
-	// New clients wait for a failover, so a failure that one may end counts only after that time.
-	last, since := t.Failure()
-	if last.Result == Silent && !c.IsForAccepting {
-		since = t.UnservedSince()
-	}
-	outlasts := func(failover time.Duration) bool { return now-since >= min(failover, timeouts.Wait) }
+	last, _ := t.Failure()
 	switch {
 	case last.IsFull && !c.IsForAccepting:
 	case last.Result == Refusing:
 		reason = "the primary refuses new clients"
-	case last.Result == Unavailable && outlasts(timeouts.BusyFailover):
+	case t.mayYetServe(c, timeouts, now):
+	case last.Result == Unavailable:
 		reason = "the server that is named as the primary does not serve"
 	case c.HasLink && !last.IsRejected && !t.paths[t.scene.Primary].hasFailedClient:
 	case last.Result == Distrusted:
 		reason = "the TLS handshake with the primary fails on a certificate"
-	case last.Result == Silent && now-since >= timeouts.BusyFailover: // Until then it may only be busy.
+	case last.Result == Silent:
 		reason = "the primary is silent"
-	case last.Result == Unreachable && outlasts(timeouts.Failover):
+	case last.Result == Unreachable:
 		reason = "the primary cannot be reached"
 	}
 	if reason == "" {
 		return "", ""
 	}
 	return reason, last.Cause.Error()
+}
+
+// mayYetServe reports whether the primary's failure is too young to count, since a failover may end it. For /ready it
+// also is while clients can still wait for its end: a failure of the fleet takes all front ports out at once, so a load
+// balancer would turn a pause into errors. A silent link is more likely this front port's own trouble.
+func (t *Table) mayYetServe(c Conditions, timeouts *core.Timeouts, now time.Duration) bool {
+	last, since := t.Failure()
+	clientsWait := !c.IsForAccepting && !c.HasSilentLink && now-t.servedAt < timeouts.Wait
+	switch last.Result {
+	case Unavailable: // A relayed client gets the server's errors instead of waiting.
+		return clientsWait && c.KeepsSessions || now-since < min(timeouts.BusyFailover, timeouts.Wait)
+	case Silent: // It may only be busy, so a short wait does not limit the time.
+		if !c.IsForAccepting {
+			since = t.UnservedSince()
+		}
+		return clientsWait || now-since < timeouts.BusyFailover
+	case Unreachable:
+		return clientsWait || now-since < min(timeouts.Failover, timeouts.Wait)
+	default:
+		return false
+	}
 }
 
 // Refresh has the primary probed for the next call of Obstacle, unless the last probe is recent or the server could log
@@ -71,6 +91,8 @@ func (t *Table) Refresh(now time.Duration) (isPending bool) {
 	}
 	if t.scene.CanAsk || t.scene.LacksMajority || p.failingSince != 0 {
 		t.Doubt(DoubtEvery)
+	} else {
+		t.servedAt = now
 	}
 	return p.isProbing || now >= p.dueAt
 }

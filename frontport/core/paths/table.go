@@ -18,6 +18,8 @@ type Table struct {
 	paths map[string]*path
 	// repliedAt is when the primary last sent something to a client or on a link.
 	repliedAt time.Duration
+	// servedAt is when a primary was last taken to serve. No client has waited since before then.
+	servedAt time.Duration
 }
 
 // Scene is what the sentinels have told the front port.
@@ -191,6 +193,9 @@ func (t *Table) Record(address string, o Outcome, now time.Duration) (isLost boo
 	} else if p.failingSince == 0 || wasRefusing {
 		p.failingSince = p.beganAt
 	}
+	if address == t.scene.Primary && (o.Result == Serving || o.IsFull) {
+		t.servedAt = p.beganAt
+	}
 	if o.Result == Distrusted || o.Result == Unreachable {
 		p.misses++
 	} else {
@@ -212,7 +217,7 @@ func (t *Table) Record(address string, o Outcome, now time.Duration) (isLost boo
 // command to the next may answer no probe in time, so its silence begins again here.
 func (t *Table) AnsweredLate(address string, now time.Duration) {
 	if p := t.paths[address]; p != nil && p.last.Result == Silent && p.failingSince != 0 {
-		p.failingSince = now
+		p.failingSince, t.servedAt = now, now
 	}
 }
 
