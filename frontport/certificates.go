@@ -19,16 +19,34 @@ type SessionTLS struct{ ToClients, ToServers func() (*tls.Config, error) }
 type certificates struct {
 	serving, certified, anonymous atomic.Pointer[tls.Config]
 
+	// acceptedAt and rejectedAt are when a client last did so to the certificate, in Unix nanoseconds.
+	acceptedAt, rejectedAt atomic.Int64
+
 	// trouble is the last error from loading the certificate files, or "".
 	trouble string
 }
 
 func (c *certificates) toClient() *tls.Config { return c.serving.Load() }
 
-// hasExpired reports whether that is so of the certificate that clients are shown.
-func (c *certificates) hasExpired() bool {
+// expiry reports whether the certificate that clients are shown has expired, and whether all handshakes since then
+// have failed. That takes at least one.
+func (c *certificates) expiry() (hasExpired, failsClients bool) {
 	config := c.toClient()
-	return config != nil && time.Now().After(config.Certificates[0].Leaf.NotAfter)
+	if config == nil {
+		return false, false
+	}
+	isPastEnd := config.Certificates[0].Leaf.NotAfter.Before
+	acceptedAt, rejectedAt := time.Unix(0, c.acceptedAt.Load()), time.Unix(0, c.rejectedAt.Load())
+	return isPastEnd(time.Now()), isPastEnd(rejectedAt) && !isPastEnd(acceptedAt)
+}
+
+// noteHandshake records how a client's handshake has ended. Without a cipher suite it was shown no certificate.
+func (c *certificates) noteHandshake(state *tls.ConnectionState) {
+	if state.HandshakeComplete {
+		c.acceptedAt.Store(time.Now().UnixNano())
+	} else if state.CipherSuite != 0 {
+		c.rejectedAt.Store(time.Now().UnixNano())
+	}
 }
 
 // toServer returns the configuration for dialing a server. It includes the front port's certificate only if the client
@@ -59,7 +77,10 @@ func (c *certificates) renew(o *Options) {
 	}
 	serving, servingErr := files.ToClients()
 	dialing, dialingErr := files.ToServers()
-	c.serving.Store(serving)
+	if c.serving.Swap(serving) != serving { // The new certificate may have expired already.
+		c.acceptedAt.Store(0)
+		c.rejectedAt.Store(0)
+	}
 	// A loop retires its links when the pointer in certified changes. So that is stored last, and only after a change.
 	if dialing != c.certified.Load() {
 		anonymous := dialing.Clone()

@@ -141,9 +141,12 @@ func (d *dispatcher) secure(client net.Conn, e *core.Entry) (net.Conn, error) {
 	ctx, stop := context.WithTimeout(d.ctx, handshakeMax)
 	defer stop()
 	conn := secured(client, tls.Server, config)
-	if err := conn.HandshakeContext(ctx); err != nil {
+	err := conn.HandshakeContext(ctx)
+	state := conn.ConnectionState()
+	d.certificates.noteHandshake(&state)
+	if err != nil {
 		return client, err
 	}
-	e.Certified = len(conn.ConnectionState().VerifiedChains) > 0
+	e.Certified = len(state.VerifiedChains) > 0
 	return conn, nil
 }

@@ -46,10 +46,12 @@ func (f *port) readiness(isForAccepting bool) (v web.Verdict) {
 	f.prober.refresh()
 	c := paths.Conditions{
 		IsStopping: f.stopping.Load(), IsFull: f.stats.clients.Load() >= int64(f.options.MaxClients),
-		IsForAccepting: isForAccepting,
-		HasExpired:     f.dispatcher != nil && f.dispatcher.certificates.hasExpired(),
-		NoPrimary:      f.follower.route.Load().why, HasLink: f.dispatcher != nil && f.dispatcher.hasAllLinks(),
-		HasSilentLink: f.silentLinks() > 0, KeepsSessions: f.options.KeepSessions,
+		IsForAccepting: isForAccepting, NoPrimary: f.follower.route.Load().why,
+	}
+	if d := f.dispatcher; d != nil {
+		c.KeepsSessions = true
+		c.HasExpired, c.FailsClients = d.certificates.expiry()
+		c.HasLink, c.HasSilentLink = d.hasAllLinks(), f.silentLinks() > 0
 	}
 	f.prober.use(func(t *paths.Table, now time.Duration) {
 		if reason, detail := t.Obstacle(c, f.timeouts(), now); reason != "" {

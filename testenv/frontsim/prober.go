@@ -78,7 +78,7 @@ func (r *portProcess) serveReady(reply func(cause string)) {
 	r.beginProbes()
 	r.After(wait, func() {
 		conditions := paths.Conditions{
-			HasExpired: r.w.Now < r.port.expiredUntil, HasLink: r.metrics[core.ServingLinks] > 0,
+			HasExpired: r.w.Now < r.port.expiredUntil, FailsClients: true, HasLink: r.metrics[core.ServingLinks] > 0,
 			HasSilentLink: r.metrics[core.SilentLinks] > 0, KeepsSessions: true,
 		}
 		r.paths.Replied(r.pool.HeardAt)

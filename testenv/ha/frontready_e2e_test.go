@@ -3,6 +3,7 @@
 package ha_test
 
 import (
+	"crypto/tls"
 	"fmt"
 	"os"
 	"os/exec"
@@ -70,9 +71,10 @@ func TestReadyFailsWithAnExpiredCertificate(t *testing.T) {
 	testenv.Spawn(t, exec.Command(testenv.Ours.Tool(t, "valkey-sentinel"), arguments...))
 	start := func(options ...string) *service {
 		httpPort := freePort(t)
-		startFront(t, "", append(options, "--name", "m", "--sentinels", "127.0.0.1:"+sentinelPort, "--http-port", httpPort,
+		options = append(options, "--name", "m", "--sentinels", "127.0.0.1:"+sentinelPort, "--http-port", httpPort)
+		front := startFront(t, "", append(options,
 			"--tls", "--cacert", ca.CAFile(), "--cert", ca.CertFile("front"), "--key", ca.KeyFile("front"))...)
-		s := &service{t: t, http: "127.0.0.1:" + httpPort}
+		s := &service{t: t, addr: front.Addr, http: "127.0.0.1:" + httpPort}
 		s.awaitPage("/ready", "200")
 		return s
 	}
@@ -92,13 +94,28 @@ func TestReadyFailsWithAnExpiredCertificate(t *testing.T) {
 	for _, c := range []struct{ name, want string }{{"former", "fails on a certificate"}, {"server", "200"}} {
 		says(t, server, "OK", "CONFIG", "SET", "tls-cert-file", ca.CertFile(c.name), "tls-key-file", ca.KeyFile(c.name))
 		s.awaitPage("/ready", c.want)
-		relaying.awaitPage("/ready", c.want)
+		relaying.awaitPage("/accepting", c.want)
+		relaying.awaitPage("/ready", "200") // Its clients may not verify the server.
 	}
 
 	issue("front", expired)
 	s.awaitPage("/ready", "the front port's certificate has expired")
-	issue("front", valid)
+	says(t, server, "OK", "CONFIG", "SET", "tls-auth-clients", "no")
+	s.awaitPage("/accepting", "the front port's certificate has expired")
 	s.awaitPage("/ready", "200")
+	if _, err := tls.Dial("tcp", s.addr, nil); err == nil {
+		t.Fatal("a client accepts the expired certificate")
+	}
+	s.awaitPage("/ready", "the front port's certificate has expired")
+	trusting, err := tls.Dial("tcp", s.addr, &tls.Config{InsecureSkipVerify: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.awaitPage("/ready", "200")
+	_ = trusting.Close()
+	issue("front", valid)
+	says(t, server, "OK", "CONFIG", "SET", "tls-auth-clients", "yes")
+	s.awaitPage("/accepting", "200")
 
 	says(t, server, "OK", "CONFIG", "SET", "tls-ca-cert-file", ca.CertFile("sentinel"))
 	s.awaitPage("/ready", "fails on a certificate")

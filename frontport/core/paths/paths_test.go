@@ -191,7 +191,7 @@ func TestLinkIsOfNoUseOnceItsCertificateIsRejected(t *testing.T) {
 	w.Follow(plain, w.now)
 	w.Due(w.now)
 	w.Record("a", Outcome{Result: Distrusted, Cause: errors.New("bad certificate"), IsRejected: true}, w.now)
-	if reason := w.obstacle(Conditions{HasLink: true}); !strings.Contains(reason, "certificate") {
+	if reason := w.obstacle(Conditions{KeepsSessions: true, HasLink: true}); !strings.Contains(reason, "certificate") {
 		t.Errorf("the obstacle is %q", reason)
 	}
 }
@@ -247,7 +247,7 @@ func TestFrontPortsOwnObstacles(t *testing.T) {
 	w.pass(step, nil)
 	for word, c := range map[string]Conditions{
 		"shutting down": {IsStopping: true}, "maxclients": {IsFull: true, IsForAccepting: true},
-		"expired": {HasExpired: true, HasLink: true},
+		"expired": {HasExpired: true, FailsClients: true, HasLink: true},
 	} {
 		if reason := w.obstacle(c); !strings.Contains(reason, word) {
 			t.Errorf("%+v: the obstacle is %q", c, reason)

@@ -15,7 +15,8 @@ type Conditions struct {
 	// /ready, since a load balancer may cut all clients of a front port that is not ready.
 	IsForAccepting bool
 	// HasExpired says so of the certificate that it shows to clients.
-	HasExpired bool
+	// FailsClients says that it also keeps them out, which it does not if they do not verify it.
+	HasExpired, FailsClients bool
 	// NoPrimary says why no sentinel has named a primary.
 	NoPrimary string
 	// HasLink says that each thread has a working link for new sessions, which then need no new connection. A failed
@@ -29,17 +30,17 @@ type Conditions struct {
 // Obstacle says why a new client cannot be served. The reason is "" if it can. It has only fixed words, whereas the
 // detail may have addresses.
 func (t *Table) Obstacle(c Conditions, timeouts *core.Timeouts, now time.Duration) (reason, detail string) {
+	last, _ := t.Failure()
 	switch {
 	case c.IsStopping:
 		return "the front port is shutting down", ""
 	case t.scene.Primary == "":
 		return "no sentinel has named a primary", c.NoPrimary
-	case c.HasExpired:
+	case c.HasExpired && (c.FailsClients || last.IsRejected || c.IsForAccepting):
 		return "the front port's certificate has expired", ""
 	case c.IsFull && c.IsForAccepting:
 		return "the front port has reached its --maxclients", ""
 	}
-	last, _ := t.Failure()
 	switch {
 	case last.IsFull && !c.IsForAccepting:
 	case last.Result == Refusing:
@@ -48,7 +49,7 @@ func (t *Table) Obstacle(c Conditions, timeouts *core.Timeouts, now time.Duratio
 	case last.Result == Unavailable:
 		reason = "the server that is named as the primary does not serve"
 	case c.HasLink && !last.IsRejected && !t.paths[t.scene.Primary].hasFailedClient:
-	case last.Result == Distrusted:
+	case last.Result == Distrusted && (c.KeepsSessions || c.IsForAccepting): // Relayed clients may not verify it.
 		reason = "the TLS handshake with the primary fails on a certificate"
 	case last.Result == Silent:
 		reason = "the primary is silent"
