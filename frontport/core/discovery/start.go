@@ -19,19 +19,19 @@ func (t *Tracker) weighMemory(now time.Duration) {
 	confirms := func(s *source) bool { return answers(s) && s.watches(t.learned) }
 	agreeing := count(t.sources, confirms)
 	opposing := count(t.sources, answers) - agreeing
-	// A name's lookup may take longer, so only its failure shows that it leads nowhere.
-	isOverdue := func(s *source) bool { return now-g.beganAt >= succeedAfter && hosts.IsAddress(s.Host) }
-	open := count(t.sources, func(s *source) bool { return g.isSeed(s) && s.isUnasked() && !isOverdue(s) })
+	open := count(t.sources, func(s *source) bool { return g.isSeed(s) && s.isUnasked() && now-g.beganAt < s.patience() })
+	// A few addresses pass to another fleet by chance, but a name may have been pointed at the first sentinel of a new
+	// one. A wrong guess would misdirect writes, so neither fleet is then served until more seeds answer.
+	isRepointed := func(s *source) bool { return answers(s) && !confirms(s) && !hosts.IsAddress(s.Host) }
+	areStrays := open == 0 && !slices.ContainsFunc(t.sources, isRepointed)
 	switch {
-	// If the other seeds are only down, a single stray one may be either a mistake or the first of a new fleet. A wrong
-	// guess would misdirect writes, so neither fleet is served until more seeds answer.
 	case opposing > agreeing+open && 2*opposing >= len(g.seeds):
 		t.givenUp, t.learned = t.learned, nil
 		t.isMemoryWrong = true
 		*g = group{seeds: g.seeds, beganAt: g.beganAt}
 		t.updateSources()
 	case t.usesMemory:
-	case agreeing >= opposing+open, agreeing > opposing && now-g.beganAt >= startMax:
+	case agreeing >= opposing+open, agreeing > opposing && now-g.beganAt >= startMax, areStrays:
 		t.usesMemory = true
 		*g = group{seeds: g.seeds, fleet: *t.learned, beganAt: now}
 		// A copy of a fleet may have the same ids, so only the seed knows where its members are.
@@ -40,6 +40,14 @@ func (t *Tracker) weighMemory(now time.Duration) {
 		}
 		t.updateSources()
 	}
+}
+
+// patience returns how long a start waits for the first answer of a seed.
+func (s *source) patience() time.Duration {
+	if hosts.IsAddress(s.Host) {
+		return addressWait
+	}
+	return nameWait
 }
 
 // GivenUp returns the learned fleet that the options no longer lead to, once. Otherwise it returns nil.

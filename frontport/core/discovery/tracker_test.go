@@ -9,7 +9,7 @@ import (
 	"valkey/protocol/checkin"
 )
 
-// world plays sentinels to a Tracker. A digit stands for the address 10.0.0.<digit>:1.
+// world plays sentinels to a Tracker. A digit stands for the address 10.0.0.<digit>:1, and a letter for a name.
 type world struct {
 	Tracker
 	t       *testing.T
@@ -19,7 +19,12 @@ type world struct {
 	learned checkin.Fleet
 }
 
-func place(digit rune) Address { return Address{"10.0.0." + string(digit), 1} }
+func place(digit rune) Address {
+	if digit > '9' {
+		return Address{string(digit), 1}
+	}
+	return Address{"10.0.0." + string(digit), 1}
+}
 
 func newWorld(t *testing.T, seeds string) *world {
 	t.Helper()
@@ -175,6 +180,31 @@ func TestMinorityOfTheSeedsDoesNotReplaceTheLearnedFleet(t *testing.T) {
 	}
 }
 
+func TestStrayAddressLeavesTheLearnedFleetInServiceAndARepointedNameDoesNot(t *testing.T) {
+	for seeds, want := range map[string]string{"123": "a", "pqr": ""} {
+		w := newWorld(t, seeds)
+		w.learned = replaced(t).Fleet()
+		w.run("g", "567", "a", 1)
+		w.run("other", seeds[:1], "x", 99)
+		w.restart()
+		w.follows(want)
+	}
+}
+
+func TestSilentSeedsLeaveTheFirstClientTimeToBeServed(t *testing.T) {
+	for seeds, wait := range map[string]time.Duration{"123": 2 * time.Second, "pqr": 4 * time.Second} {
+		w := newWorld(t, seeds)
+		w.learned = replaced(t).Fleet()
+		w.restart()
+		w.Tick(w.now + wait - 1)
+		w.dials(seeds)
+		w.Tick(w.now + wait)
+		if !slices.Contains(w.Addresses(), place('5')) {
+			t.Errorf("after %v, the front port dials only %v", wait, w.Addresses())
+		}
+	}
+}
+
 func TestReloadStaysWithTheFleet(t *testing.T) {
 	w := replaced(t)
 	w.run("other", "123", "x", 0)
@@ -186,7 +216,7 @@ func TestSlowSeedStillDecides(t *testing.T) {
 	w := replaced(t)
 	w.restart()
 	w.ask(place('1'))
-	w.now += succeedAfter - 1
+	w.now += addressWait - 1
 	w.Tick(w.now)
 	w.dials("123")
 	w.run("other", "23", "x", 0)
