@@ -179,7 +179,7 @@ func (f *follower) followAccess() {
 		return
 	}
 	learned := f.memory.load(file)
-	if isReload {
+	if isReload || f.options.PrefersLearned {
 		f.tracker.Continue(next.Sentinels, learned, f.port.now())
 	} else {
 		f.tracker.Start(next.Sentinels, learned, f.port.now())

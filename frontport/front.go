@@ -27,6 +27,8 @@ type Options struct {
 	Renewed *atomic.Pointer[Access]
 	// StateFolders are where the learned sentinels may be kept, the best first.
 	StateFolders []string
+	// PrefersLearned makes a start stay with the learned fleet, as a reload does, wherever the seeds lead.
+	PrefersLearned bool
 
 	// Wait is how long a client may wait for a primary before it is turned away.
 	Wait time.Duration

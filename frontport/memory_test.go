@@ -51,3 +51,23 @@ func TestMemoryReadsAReleasedFile(t *testing.T) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 }
+
+func TestOptionChoosesBetweenTheSeedsAndTheLearnedFleet(t *testing.T) {
+	for prefersLearned, want := range map[bool]string{false: "seed", true: "learned"} {
+		primary, member := echo(t, "learned"), &sentinel{}
+		member.name(primary)
+		member.epoch.Add(1) // Among sentinels without a roster, the epoch decides.
+		learned := checkin.Roster{Fleet: checkin.Fleet{
+			Group: "g", Members: []checkin.Member{{ID: "i", Address: serve(t, member.handle).String()}},
+			Servers: []string{primary.String()},
+		}}
+		l, folder := listen(t), t.TempDir()
+		start(t, l, echo(t, "seed"), func(o *Options) {
+			o.StateFolders, o.PrefersLearned = []string{folder}, prefersLearned
+			if err := writeShared(folder, memo{fileFor(o.Name, o.Sentinels), learned.String()}); err != nil {
+				t.Fatal(err)
+			}
+		})
+		expect(t, connect(t, l), want)
+	}
+}

@@ -55,6 +55,7 @@ type frontArgs struct {
 	port, waitMs, drainMs        int
 	maxClients, threads          int
 	tls, keepSessions, waitIsSet bool
+	prefersLearned               bool
 	httpPort                     int
 	httpBind, reloadSocket       string
 	unixSocket, unixPermText     string
@@ -65,6 +66,7 @@ type frontArgs struct {
 func (a *frontArgs) flags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{Name: "sentinels", Destination: &a.sentinels},
+		&cli.BoolFlag{Name: "prefer-learned", Destination: &a.prefersLearned},
 		&cli.StringFlag{Name: "name", Destination: &a.name},
 		&cli.IntFlag{Name: "port", Destination: &a.port},
 		&cli.StringFlag{Name: "bind", Value: "127.0.0.1", Destination: &a.bind},
@@ -120,6 +122,7 @@ func (a *frontArgs) parse(args []string, password string) (o frontport.Options, 
 	}
 	o.Name = a.name
 	o.User = a.user
+	o.PrefersLearned = a.prefersLearned
 	o.MaxClients = a.maxClients
 	o.Threads = a.threads
 	o.KeepSessions = a.keepSessions
@@ -145,6 +148,7 @@ func (a *frontArgs) accessAfter(s reload.Settings) (frontport.Access, error) {
 	var next frontArgs
 	o, err := next.parse(s.Args[1:], s.Getenv(pages.FrontPassword))
 	next.sentinels = a.sentinels
+	next.prefersLearned = a.prefersLearned
 	next.user = a.user
 	next.certs = a.certs
 	if err == nil && next != *a {
