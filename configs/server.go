@@ -121,6 +121,7 @@ type Server struct {
 	ProtoMaxBulkLen         int64
 	ClientOutputBufferLimit [OutputClassCount]OutputLimit // indexed by OutputClass
 	MaxmemoryClients        int64                         // bytes; negative: percent of maxmemory
+	EvictAbsentClients      bool
 	TrackingTableMaxKeys    int64
 
 	// Memory.

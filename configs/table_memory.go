@@ -19,6 +19,9 @@ func clientsTopic() topic {
 		{Name: "maxmemory-clients", kind: number{0, -100, longMax, memoryPercent},
 			Doc: "Memory limit for all clients together, in bytes or as a percentage of maxmemory. Above it the " +
 				"largest clients are disconnected. 0 means no limit."},
+		{Name: "evict-absent-clients", Flags: Own, kind: yesno{def: true},
+			Doc: "Let the sessions of a silent front port give way to other clients and to keys. With no, they count " +
+				"for all limits like any other client."},
 		{Name: "tracking-table-max-keys", kind: number{1000000, 0, longMax, plain},
 			Doc: "Maximum number of keys tracked for client-side caching; 0 means no limit."},
 	}}

@@ -87,7 +87,7 @@ func (f *Front) ReviewAbsence() {
 	all.reviewedMs = f.Now()
 	seats := absence.Seats{Max: int(f.Config.Maxclients), Taken: f.unusedReserve()}
 	for c := range f.Clients.All {
-		f.setAbsent(c, c.IsCutOff() && !c.IsGuest && c.Replica == nil)
+		f.setAbsent(c, f.Config.EvictAbsentClients && c.IsCutOff() && !c.IsGuest && c.Replica == nil)
 		if c.CloseASAP || c.IsGuest || c.absent == nil && c.CreatedMs > settledMs {
 			continue
 		}

@@ -219,3 +219,15 @@ func TestTimeoutClosesOnlyAbsentSessionsThatCanRecover(t *testing.T) {
 		k.send("INCR n").gets(":1 :2")
 	}
 }
+
+func TestSilentSessionKeepsItsPlaceIfEvictionIsOff(t *testing.T) {
+	n := newNode(t).serve()
+	d := n.direct()
+	n.silence(n.subscribe("c"))
+	says(t, d.do("CONFIG", "SET", "evict-absent-clients", "no"), "OK")
+	n.awaitAbsent(0)
+	n.batch(func() { n.Config.Maxclients = int64(n.Engine.Front.Clients.Len()) })
+	says(t, ask(n.dial(), "PING\r\n"), session.ErrMaxClients)
+	n.pass(2 * absence.Grace)
+	d.sees("evicted_absent_clients:0", "pubsub_clients:1")
+}
