@@ -19,8 +19,8 @@ type SessionTLS struct{ ToClients, ToServers func() (*tls.Config, error) }
 type certificates struct {
 	serving, certified, anonymous atomic.Pointer[tls.Config]
 
-	// acceptedAt and rejectedAt are when a client last did so to the certificate, in Unix nanoseconds.
-	acceptedAt, rejectedAt atomic.Int64
+	// wasAccepted and wasRejected say what clients have made of the present certificate since it has expired.
+	wasAccepted, wasRejected atomic.Bool
 
 	// trouble is the last error from loading the certificate files, or "".
 	trouble string
@@ -28,24 +28,23 @@ type certificates struct {
 
 func (c *certificates) toClient() *tls.Config { return c.serving.Load() }
 
-// expiry reports whether the certificate that clients are shown has expired, and whether all handshakes since then
-// have failed. That takes at least one.
-func (c *certificates) expiry() (hasExpired, failsClients bool) {
+// hasExpired reports whether that is so of the certificate that clients are shown.
+func (c *certificates) hasExpired() bool {
 	config := c.toClient()
-	if config == nil {
-		return false, false
-	}
-	isPastEnd := config.Certificates[0].Leaf.NotAfter.Before
-	acceptedAt, rejectedAt := time.Unix(0, c.acceptedAt.Load()), time.Unix(0, c.rejectedAt.Load())
-	return isPastEnd(time.Now()), isPastEnd(rejectedAt) && !isPastEnd(acceptedAt)
+	return config != nil && time.Now().After(config.Certificates[0].Leaf.NotAfter)
 }
+
+// failsClients reports whether all handshakes since the expiry have failed. That takes at least one.
+func (c *certificates) failsClients() bool { return c.wasRejected.Load() && !c.wasAccepted.Load() }
 
 // noteHandshake records how a client's handshake has ended. Without a cipher suite it was shown no certificate.
 func (c *certificates) noteHandshake(state *tls.ConnectionState) {
-	if state.HandshakeComplete {
-		c.acceptedAt.Store(time.Now().UnixNano())
-	} else if state.CipherSuite != 0 {
-		c.rejectedAt.Store(time.Now().UnixNano())
+	switch {
+	case !c.hasExpired():
+	case state.HandshakeComplete:
+		c.wasAccepted.Store(true)
+	case state.CipherSuite != 0:
+		c.wasRejected.Store(true)
 	}
 }
 
@@ -77,9 +76,9 @@ func (c *certificates) renew(o *Options) {
 	}
 	serving, servingErr := files.ToClients()
 	dialing, dialingErr := files.ToServers()
-	if c.serving.Swap(serving) != serving { // The new certificate may have expired already.
-		c.acceptedAt.Store(0)
-		c.rejectedAt.Store(0)
+	if c.serving.Swap(serving) != serving {
+		c.wasAccepted.Store(false)
+		c.wasRejected.Store(false)
 	}
 	// A loop retires its links when the pointer in certified changes. So that is stored last, and only after a change.
 	if dialing != c.certified.Load() {

@@ -50,7 +50,7 @@ func (f *port) readiness(isForAccepting bool) (v web.Verdict) {
 	}
 	if d := f.dispatcher; d != nil {
 		c.KeepsSessions = true
-		c.HasExpired, c.FailsClients = d.certificates.expiry()
+		c.HasExpired, c.FailsClients = d.certificates.hasExpired(), d.certificates.failsClients()
 		c.HasLink, c.HasSilentLink = d.hasAllLinks(), f.silentLinks() > 0
 	}
 	f.prober.use(func(t *paths.Table, now time.Duration) {
