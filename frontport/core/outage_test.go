@@ -2,6 +2,7 @@ package core
 
 import (
 	"errors"
+	"io"
 	"net/netip"
 	"strings"
 	"testing"
@@ -252,6 +253,7 @@ func TestClientThatHasSentAndClosedOutlastsItsLink(t *testing.T) {
 		"it has given up":        {silence: outageMin / 2, waited: giveUpMin},
 	} {
 		r := liveRig(t, progressFrame(keep.Idle))
+		r.Timeouts.Forgotten = time.Minute // A long down-after-milliseconds must not let late requests migrate.
 		first := r.link
 		r.request("a")
 		r.session.requests.ended, r.session.finalWait = true, c.waited
@@ -283,6 +285,22 @@ func TestQuitDoesNotHideThatAClientHasGivenUp(t *testing.T) {
 		r.client.hasHungUp = true
 		if r.session.hasGivenUp() != want {
 			t.Errorf("after %s, the client has given up: %v", last, !want)
+		}
+	}
+}
+
+func TestLaterRequestsDoNotHideThatAClientHasGivenUp(t *testing.T) {
+	for earlier, want := range map[string]bool{"a": true, "": false} {
+		r := liveRig(t, progressFrame(keep.Idle))
+		r.Timeouts.Forgotten = time.Minute
+		r.request(earlier)
+		r.cut()
+		r.pass(outageMin)
+		r.request("b")
+		r.client.readError = io.EOF
+		r.session.Serve(true)
+		if r.client.hasEnded != want {
+			t.Errorf("after the earlier request %q, the session is dropped: %v", earlier, !want)
 		}
 	}
 }

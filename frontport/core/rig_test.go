@@ -17,12 +17,13 @@ type socket struct {
 	in, out             []byte
 	unacknowledged      time.Duration
 	hasHungUp, hasEnded bool
+	readError           error
 }
 
 func (s *socket) Read(limit int) (b []byte, err error) {
 	n := min(limit, len(s.in))
 	b, s.in = s.in[:n], s.in[n:]
-	return b, nil
+	return b, s.readError
 }
 
 func (s *socket) Write(b []byte)                        { s.out = append(s.out, b...) }
