@@ -219,6 +219,22 @@ func TestBusyPrimaryIsNoObstacleBeyondAShortWait(t *testing.T) {
 	}
 }
 
+func TestReadyOutlastsAFailoverThatIsLongerThanTheDefaultWait(t *testing.T) {
+	for _, isSet := range []bool{false, true} {
+		slow := core.Fleet{Settings: timers.Settings{DownAfter: 30 * time.Second}}.Timeouts(5*time.Second, isSet)
+		for _, result := range []Result{Unreachable, Unavailable} {
+			w := newWorld(plain)
+			w.results["a"] = result
+			w.pass(30*time.Second, w.poll)
+			ready, _ := w.Obstacle(Conditions{KeepsSessions: true, HasSilentLink: true}, &slow, w.now)
+			accepting, _ := w.Obstacle(Conditions{IsForAccepting: true}, &slow, w.now)
+			if (ready != "") != isSet || accepting == "" {
+				t.Errorf("result %d, the wait is set (%v): the obstacles are %q and %q", result, isSet, ready, accepting)
+			}
+		}
+	}
+}
+
 func TestFailoverDoesNotEndAnOutage(t *testing.T) {
 	w := newWorld(plain)
 	w.results["a"], w.results["b"] = Unreachable, Unreachable

@@ -68,16 +68,20 @@ func (t *Table) Obstacle(c Conditions, timeouts *core.Timeouts, now time.Duratio
 func (t *Table) mayYetServe(c Conditions, timeouts *core.Timeouts, now time.Duration) bool {
 	last, since := t.Failure()
 	clientsWait := !c.IsForAccepting && !c.HasSilentLink && now-t.servedAt < timeouts.Wait
+	wait := timeouts.OutcomeWait // Connected clients may outlast a failover that new ones do not.
+	if c.IsForAccepting {
+		wait = timeouts.Wait
+	}
 	switch last.Result {
 	case Unavailable: // A relayed client gets the server's errors instead of waiting.
-		return clientsWait && c.KeepsSessions || now-since < min(timeouts.BusyFailover, timeouts.Wait)
+		return clientsWait && c.KeepsSessions || now-since < min(timeouts.BusyFailover, wait)
 	case Silent: // It may only be busy, so a short wait does not limit the time.
 		if !c.IsForAccepting {
 			since = t.UnservedSince()
 		}
 		return clientsWait || now-since < timeouts.BusyFailover
 	case Unreachable:
-		return clientsWait || now-since < min(timeouts.Failover, timeouts.Wait)
+		return clientsWait || now-since < min(timeouts.Failover, wait)
 	default:
 		return false
 	}
