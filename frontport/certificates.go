@@ -82,12 +82,16 @@ func (c *certificates) renew(o *Options) {
 	}
 	// A loop retires its links when the pointer in certified changes. So that is stored last, and only after a change.
 	if dialing != c.certified.Load() {
-		anonymous := dialing.Clone()
-		anonymous.Certificates, anonymous.GetClientCertificate = nil, nil
-		c.anonymous.Store(anonymous)
+		c.anonymous.Store(withoutCertificate(dialing))
 		c.certified.Store(dialing)
 	}
 	c.trouble = reportTLS(o.Log, c.trouble, errors.Join(servingErr, dialingErr))
+}
+
+func withoutCertificate(config *tls.Config) *tls.Config {
+	anonymous := config.Clone()
+	anonymous.Certificates, anonymous.GetClientCertificate = nil, nil
+	return anonymous
 }
 
 // reportTLS logs an error with the certificate files unless its text equals before. It returns that text, or "" if err

@@ -130,6 +130,10 @@ func (p *prober) try(probe paths.Probe) (o paths.Outcome) {
 	if probe.IsOfPrimary || !tellsStranded {
 		o = p.ask(probe, "QUIT", outlook.ServingWord)
 	}
+	if o.IsRejected && probe.IsOfPrimary {
+		probe.IsAnonymous = true
+		o.AdmitsAnonymous = p.ask(probe, "QUIT", outlook.ServingWord).Result == paths.Serving
+	}
 	if tellsStranded && o.Result <= paths.Unavailable {
 		told := p.ask(probe, "QUIT", outlook.StrandedWord, strconv.Itoa(int(p.port.number)))
 		if !probe.IsOfPrimary {
@@ -172,7 +176,11 @@ func (p *prober) call(probe paths.Probe, words []string) (answer string, err err
 	if !probe.UsesTLS {
 		return request(plain, command)
 	}
-	encrypted := tls.Client(plain, p.port.follower.tls.Load())
+	config := p.port.follower.tls.Load()
+	if probe.IsAnonymous {
+		config = withoutCertificate(config)
+	}
+	encrypted := tls.Client(plain, config)
 	conn = encrypted
 	switch err := encrypted.HandshakeContext(p.ctx); {
 	case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET):

@@ -100,9 +100,11 @@ func TestReadyFailsWithAnExpiredCertificate(t *testing.T) {
 
 	issue("front", expired)
 	s.awaitPage("/ready", "the front port's certificate has expired")
-	says(t, server, "OK", "CONFIG", "SET", "tls-auth-clients", "no")
-	s.awaitPage("/accepting", "the front port's certificate has expired")
-	s.awaitPage("/ready", "200")
+	for _, need := range []string{"optional", "no"} {
+		says(t, server, "OK", "CONFIG", "SET", "tls-auth-clients", need)
+		s.awaitPage("/accepting", "the front port's certificate has expired")
+		s.awaitPage("/ready", "200")
+	}
 	if _, err := tls.Dial("tcp", s.addr, nil); err == nil {
 		t.Fatal("a client accepts the expired certificate")
 	}

@@ -31,6 +31,9 @@ type Conditions struct {
 // detail may have addresses.
 func (t *Table) Obstacle(c Conditions, timeouts *core.Timeouts, now time.Duration) (reason, detail string) {
 	last, _ := t.Failure()
+	if last.AdmitsAnonymous && !c.IsForAccepting && (c.HasLink || !t.paths[t.scene.Primary].hasFailedClient) {
+		last = Outcome{Result: Serving}
+	}
 	switch {
 	case c.IsStopping:
 		return "the front port is shutting down", ""

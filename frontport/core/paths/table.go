@@ -44,6 +44,8 @@ type Probe struct {
 	IsOfPrimary bool
 	// Asks is Scene.CanAsk.
 	Asks, UsesTLS, IsStranded bool
+	// IsAnonymous leaves the front port's certificate out. The shell sets it to find Outcome.AdmitsAnonymous.
+	IsAnonymous bool
 }
 
 // Result says how far a probe has come.
@@ -67,6 +69,8 @@ type Outcome struct {
 	// IsRejected says, for Distrusted, that the certificate is the front port's. A server takes no new session on a
 	// link whose certificate it has stopped accepting.
 	IsRejected bool
+	// AdmitsAnonymous says, with IsRejected, that the server would serve a client that shows no certificate.
+	AdmitsAnonymous bool
 	// IsFull says, for Refusing, that the server has its maxclients.
 	IsFull bool
 	// IsNoted says that the server has taken note of a stranded front port.
