@@ -25,7 +25,7 @@ type Session struct {
 	Holds   Pile
 }
 
-// Pile is the memory that sessions hold beyond that of idle connections.
+// Pile is the memory that sessions hold beyond that of idle connections, apart from their input.
 type Pile struct {
 	OwnBytes int
 	// SharedBytes counts a value or message once for each session that is to be sent it.

@@ -50,7 +50,8 @@ func (m *absentMemory) set(one *absentMemory, to absentMemory) {
 func (f *Front) accountAbsent(c *Client) {
 	own := c.Memory - c.lent
 	atRest := clientBaseBytes + c.ReplyCapacity + subscriptionBytes*c.Subs.Count()
-	pile := absence.Pile{OwnBytes: max(own-atRest, 0), SharedBytes: c.lent}
+	// Its input had room before the silence, and cannot grow in it. Closing the client for that would lose a request.
+	pile := absence.Pile{OwnBytes: max(own-atRest-f.inputBytesOf(c), 0), SharedBytes: c.lent}
 	f.memory.absent.set(&c.absent.memory, absentMemory{all: c.Memory, own: own, pile: pile})
 }
 

@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -230,4 +231,23 @@ func TestSilentSessionKeepsItsPlaceIfEvictionIsOff(t *testing.T) {
 	says(t, ask(n.dial(), "PING\r\n"), session.ErrMaxClients)
 	n.pass(2 * absence.Grace)
 	d.sees("evicted_absent_clients:0", "pubsub_clients:1")
+}
+
+func TestAbsentSessionKeepsALargeRequestInAFullCache(t *testing.T) {
+	const requestBytes = 8 << 20
+	n := newNode(t).serve()
+	d, writer := n.direct(), n.connect()
+	writer.send("PING").gets("+PONG")
+	request := resp.AppendCommand(nil, "SET", "k", strings.Repeat("v", requestBytes))
+	writer.stream.write(request[:requestBytes])
+	n.await("most of the request has arrived", func() bool {
+		return slices.ContainsFunc(slices.Collect(n.Engine.Front.Clients.All), func(c *session.Client) bool {
+			used, _ := c.Link.QueryBuffer()
+			return used > requestBytes*3/4
+		})
+	})
+	n.silence(writer)
+	n.fill(d, "allkeys-lru", 100_000)
+	n.pass(2 * absence.Grace)
+	d.sees("absent_clients:1", "evicted_absent_clients:0", "evicted_keys:0")
 }

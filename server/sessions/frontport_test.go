@@ -62,8 +62,11 @@ func (s *stream) Served()                               {}
 
 func (s *stream) write(b []byte) {
 	s.unsent.Write(b)
-	s.outbox.Schedule(&s.account, len(b))
 	for s.unsent.Len() > 0 {
+		for s.account.Stalled() {
+			s.takeFrames(make([]byte, mux.InitialWindow))
+		}
+		s.outbox.Schedule(&s.account, s.unsent.Len())
 		n, err := s.conn.Write(s.outbox.Next(math.MaxInt32))
 		must(s.t, err)
 		s.outbox.Sent(n)
@@ -72,20 +75,29 @@ func (s *stream) write(b []byte) {
 
 func (s *stream) Read(b []byte) (int, error) {
 	for s.unread.Len() == 0 && !s.isClosed {
-		n, err := s.conn.Read(b)
-		must(s.t, err)
-		s.received += n
-		for piece := b[:n]; len(piece) > 0; {
-			var f *mux.Frame
-			f, piece, err = s.frames.Next(piece)
-			must(s.t, err)
-			if f != nil {
-				s.unread.Write(f.Bytes)
-				s.isClosed = s.isClosed || f.Kind == mux.KindClose || f.Kind == mux.KindAbort
-			}
-		}
+		s.takeFrames(b)
 	}
 	return s.unread.Read(b)
+}
+
+// takeFrames reads from the link once, with b as its buffer.
+func (s *stream) takeFrames(b []byte) {
+	n, err := s.conn.Read(b)
+	must(s.t, err)
+	s.received += n
+	for piece := b[:n]; len(piece) > 0; {
+		var f *mux.Frame
+		f, piece, err = s.frames.Next(piece)
+		must(s.t, err)
+		if f == nil {
+			continue
+		}
+		s.unread.Write(f.Bytes)
+		s.isClosed = s.isClosed || f.Kind == mux.KindClose || f.Kind == mux.KindAbort
+		if f.Kind == mux.KindCredit {
+			must(s.t, s.outbox.Credit(&s.account, f.Value))
+		}
+	}
 }
 
 // kept is a front port's end of a session.
