@@ -305,6 +305,22 @@ func TestLaterRequestsDoNotHideThatAClientHasGivenUp(t *testing.T) {
 	}
 }
 
+func TestReadingAheadCostsABulkLoadNothing(t *testing.T) {
+	r := liveRig(t, progressFrame(keep.Idle|keep.LoggedIn))
+	r.Timeouts.Forgotten = time.Minute
+	r.request("a")
+	r.cut()
+	r.pass(outageMin)
+	for range 4 {
+		r.request(strings.Repeat("b", ReadMax))
+	}
+	r.client.readError = io.EOF
+	r.session.Serve(true)
+	if carrier, isLive := r.session.carrier.(*stream); !r.session.requests.ended || !isLive || !carrier.mayMigrate() {
+		t.Errorf("the session cannot migrate; its phase is %d", r.session.phase)
+	}
+}
+
 func TestTimeUnderBackpressureIsNoWaitForAReply(t *testing.T) {
 	r := liveRig(t, progressFrame(keep.Idle))
 	r.request("a")

@@ -149,7 +149,7 @@ func (s *Session) readClient() {
 		s.requests.ended = true // A client that closes only its sending side still gets its replies.
 		s.finalWait = s.pool.Now - s.readAt
 		// A connection that many callers share keeps sending until its oldest request times out.
-		if s.isStalled && s.phase == live && s.waited(s.carrier.silence()) >= outageMin {
+		if s.isStalled && s.phase == live && s.waited(s.carrier.silence()) >= s.lateAfter() {
 			s.finalWait = max(s.finalWait, outageMin)
 		}
 	case len(b) > 0 && s.phase != closing:

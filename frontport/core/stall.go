@@ -31,6 +31,15 @@ func (s *Session) waited(silence time.Duration) time.Duration {
 	return min(silence, s.pool.Now-s.busySince)
 }
 
+// lateAfter returns the silence after which the requests of a client that has left are late. A bulk load gets longer:
+// it would still be sending, had the session not read ahead.
+func (s *Session) lateAfter() time.Duration {
+	if s.requests.Unread() > aheadMax+ReadMax {
+		return s.pool.Timeouts.Forgotten
+	}
+	return outageMin
+}
+
 // hasWaitedEnough reports whether to close the client. For one that waits outages out, even a request that is held here
 // waits as it would on a TCP connection, since some workers exit when theirs is closed.
 func (s *Session) hasWaitedEnough(silence time.Duration) bool {
