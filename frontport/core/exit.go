@@ -30,7 +30,9 @@ func (e *exit) isOver() bool {
 	case s.phase != live:
 		return s.client.HasFailed() || s.requests.ended && hasSentAll
 	}
-	return s.client.HasFailed() && s.requests.ended && hasSentAll
+	// A server that is holding requests back drops them if their stream is closed.
+	isOwedNothing := s.frames.Progress.Taken == s.requests.sent || s.finalWait >= giveUpMin
+	return s.client.HasFailed() && s.requests.ended && hasSentAll && isOwedNothing
 }
 
 // lose ends a session that cannot move to the next primary. The reason is logged only if the session has a recovery

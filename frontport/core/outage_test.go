@@ -321,6 +321,22 @@ func TestReadingAheadCostsABulkLoadNothing(t *testing.T) {
 	}
 }
 
+// A client that closes with a reply unread resets its connection.
+func TestResetEndsTheInputLikeAnyClose(t *testing.T) {
+	const ended, closed = "E\x00\x00\x00\x01", "X\x00\x00\x00\x01"
+	for waited, want := range map[time.Duration]string{0: ended, giveUpMin: closed} {
+		r := liveRig(t, progressFrame(keep.Idle))
+		r.request("a")
+		r.Now += waited
+		r.client.readError, r.server.out = errors.New("connection reset"), nil
+		r.session.Serve(true)
+		r.links.flush()
+		if out := string(r.server.out); !strings.Contains(out, want) || r.client.hasEnded != (want == closed) {
+			t.Errorf("after a wait of %v, the server gets %q", waited, out)
+		}
+	}
+}
+
 func TestTimeUnderBackpressureIsNoWaitForAReply(t *testing.T) {
 	r := liveRig(t, progressFrame(keep.Idle))
 	r.request("a")

@@ -17,6 +17,7 @@ type socket struct {
 	in, out             []byte
 	unacknowledged      time.Duration
 	hasHungUp, hasEnded bool
+	hasFailed           bool
 	readError           error
 }
 
@@ -32,11 +33,11 @@ func (s *socket) Close()                                { s.hasEnded = true }
 func (s *socket) HasHungUp() bool                       { return s.hasHungUp }
 func (s *socket) Unacknowledged() (time.Duration, bool) { return s.unacknowledged, true }
 func (s *socket) Unsent() int                           { return 0 }
-func (s *socket) HasFailed() bool                       { return false }
+func (s *socket) HasFailed() bool                       { return s.hasFailed }
 func (s *socket) RoundTrip() time.Duration              { return 0 }
 func (s *socket) SendRate() uint64                      { return 0 }
 func (s *socket) Watch(bool)                            {}
-func (s *socket) Fail()                                 {}
+func (s *socket) Fail()                                 { s.hasFailed = true }
 func (s *socket) WidenWindow()                          {}
 func (s *socket) DiscardOnClose()                       {}
 func (s *socket) LimitUnsent(int)                       {}
