@@ -86,6 +86,16 @@ func TestRemoteClientLeavesASilentPrimaryThatIsNotReplaced(t *testing.T) {
 	}
 }
 
+func TestFrontPortsOwnStallIsNoWaitForThePrimary(t *testing.T) {
+	r := liveRig(t, progressFrame(keep.Listens))
+	r.session.address = remoteClient
+	r.Now += 2 * r.Timeouts.Wait
+	r.pass(r.Timeouts.pingPeriod())
+	if r.client.hasEnded {
+		t.Error("the client is closed before the primary could answer")
+	}
+}
+
 func TestRemoteClientIsNotClosedForAPrimaryThatMayBeBusy(t *testing.T) {
 	r := liveRig(t, progressFrame(keep.Idle))
 	r.Timeouts.Wait, r.session.address = time.Second, remoteClient

@@ -16,10 +16,11 @@ func (s *Session) endure(silence time.Duration, isCutOff bool) {
 		return
 	}
 	s.isStalled = s.isStalled || isCutOff
+	unserved := min(silence-s.pool.watcher.stall, s.pool.Now-s.liveSince) // A frozen front port could hear nothing.
 	// The end of its input may be behind unread requests.
 	if s.isStalled && s.paused && silence >= s.pool.Timeouts.Forgotten && s.client.HasHungUp() {
 		s.exit.finish()
-	} else if s.hasWaitedEnough(min(silence, s.pool.Now-s.liveSince)) {
+	} else if s.hasWaitedEnough(unserved) {
 		s.replies.held.Clear(&s.pool.blocks)
 		s.exit.abandon(ErrNoPrimary(s.pool.name, silence.Round(time.Second), errSilent.Error()))
 	}

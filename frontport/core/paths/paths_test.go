@@ -315,3 +315,14 @@ func TestPrimaryIsSilentOnlySinceItsLastAnswer(t *testing.T) {
 		}
 	}
 }
+
+func TestFrontPortsOwnStallIsNoSilenceOfThePrimary(t *testing.T) {
+	w := newWorld(plain)
+	w.Follow(plain, w.now)
+	w.Due(w.now)
+	w.now += time.Minute
+	w.Record("a", Outcome{Result: Silent, Cause: errors.New("timeout")}, w.now)
+	if unserved := w.now - w.UnservedSince(); unserved > 2*ProbeMax {
+		t.Errorf("clients count as unserved for %v", unserved)
+	}
+}

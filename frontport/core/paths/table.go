@@ -195,7 +195,7 @@ func (t *Table) Record(address string, o Outcome, now time.Duration) (isLost boo
 	if o.Result == Serving || address != t.scene.Primary {
 		p.failingSince, p.hasFailedClient = 0, false
 	} else if p.failingSince == 0 || wasRefusing {
-		p.failingSince = p.beganAt
+		p.failingSince = max(p.beganAt, now-2*ProbeMax) // For any longer time, the front port was frozen.
 	}
 	if address == t.scene.Primary && (o.Result == Serving || o.IsFull) {
 		t.servedAt = p.beganAt
