@@ -18,6 +18,7 @@ func (f *follower) publishContact() {
 		f.log.Error().Str("cause", f.tracker.Troubles()).Msg("No sentinel is in reach, so a failover would not be followed")
 	}
 	if learned := f.tracker.GivenUp(); learned != nil {
+		f.memory.forget()
 		f.log.Warn().Str("learned_group", learned.Group).Strs("learned_servers", learned.Servers).
 			Msg("--sentinels leads to another fleet than the one that was learned earlier; serving the one that it leads to")
 	}

@@ -90,6 +90,24 @@ func (m *memory) keep(fleet *checkin.Fleet) {
 	m.unwritten <- next
 }
 
+// forget removes the file at once, which works on a full disk too. It waits for the disk, so only a start may call it.
+func (m *memory) forget() {
+	m.last.text = ""
+	if err := m.remove(m.last.file); err != nil {
+		m.log.Warn().Err(err).Msg("The file of the former fleet stays; delete it, or a reload will serve that fleet again")
+	}
+}
+
+func (m *memory) remove(file string) (err error) {
+	for _, folder := range m.folders {
+		path := filepath.Join(folder, file)
+		if _, missing := os.Lstat(path); missing == nil {
+			err = errors.Join(err, os.Remove(path))
+		}
+	}
+	return err
+}
+
 // run writes until ctx ends. It repeats a failed write, and logs only the first failure of a row.
 func (m *memory) run(ctx context.Context) {
 	var next memo
@@ -115,9 +133,7 @@ func (m *memory) run(ctx context.Context) {
 
 func (m *memory) write(next memo) error {
 	if next.text == "" {
-		for _, folder := range m.folders {
-			_ = os.Remove(filepath.Join(folder, next.file)) // A file that stays is only outdated.
-		}
+		_ = m.remove(next.file) // A file that stays is only outdated.
 		return nil
 	}
 	err := errors.New("there is no folder")

@@ -69,5 +69,8 @@ func TestOptionChoosesBetweenTheSeedsAndTheLearnedFleet(t *testing.T) {
 			}
 		})
 		expect(t, connect(t, l), want)
+		if files, err := os.ReadDir(folder); err != nil || (len(files) > 0) != prefersLearned {
+			t.Errorf("once the %s fleet has served, a reload would find %v: %v", want, files, err)
+		}
 	}
 }

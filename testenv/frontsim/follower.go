@@ -118,6 +118,9 @@ func (r *portProcess) hear(s *source) {
 
 // publish tells the probes what the sentinels say, and wakes the event loop if the primary has changed.
 func (r *portProcess) publish() {
+	if r.tracker.GivenUp() != nil {
+		r.port.learned = checkin.Fleet{}
+	}
 	r.followScene()
 	if r.w.byAddress[r.tracker.Primary()] != r.route {
 		r.turnWithin(turnTime)

@@ -27,7 +27,6 @@ func (t *Tracker) weighMemory(now time.Duration) {
 	switch {
 	case opposing > agreeing+open && 2*opposing >= len(g.seeds):
 		t.givenUp, t.learned = t.learned, nil
-		t.isMemoryWrong = true
 		*g = group{seeds: g.seeds, beganAt: g.beganAt}
 		t.updateSources()
 	case t.usesMemory:
@@ -50,7 +49,8 @@ func (s *source) patience() time.Duration {
 	return nameWait
 }
 
-// GivenUp returns the learned fleet that the options no longer lead to, once. Otherwise it returns nil.
+// GivenUp returns the learned fleet that the options no longer lead to, once. Otherwise it returns nil. The shell
+// must forget that fleet before it serves a client, or a reload would return to it.
 func (t *Tracker) GivenUp() (fleet *checkin.Fleet) {
 	fleet, t.givenUp = t.givenUp, nil
 	return fleet

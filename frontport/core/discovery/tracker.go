@@ -24,8 +24,6 @@ type Tracker struct {
 	usesMemory bool
 	// givenUp is the next result of GivenUp.
 	givenUp *checkin.Fleet
-	// isMemoryWrong is set once the learned fleet has been given up. A reload would otherwise return to it.
-	isMemoryWrong bool
 }
 
 // Answer is what a sentinel says about the primary.
@@ -51,7 +49,7 @@ func (t *Tracker) Start(seeds []Address, learned checkin.Fleet, now time.Duratio
 func (t *Tracker) Continue(seeds []Address, learned checkin.Fleet, now time.Duration) {
 	t.group = group{seeds: seeds, fleet: learned, beganAt: now}
 	t.learned = nil
-	t.usesMemory, t.isMemoryWrong = false, false
+	t.usesMemory = false
 	t.reachedAt = cmp.Or(t.reachedAt, now)
 	for _, s := range t.sources {
 		s.hasLeft = false
@@ -124,7 +122,7 @@ func (t *Tracker) Memory() (fleet *checkin.Fleet, isKnown bool) {
 	case g.exceedsSeeds(t.sources):
 		return new(g.fleet), true
 	}
-	return nil, t.isMemoryWrong || count(t.sources, (*source).answers) == len(t.sources)
+	return nil, count(t.sources, (*source).answers) == len(t.sources)
 }
 
 // LostFrom returns the members in the roster of a sentinel that do not answer. A sentinel that is not believed gets no

@@ -157,8 +157,6 @@ func TestStartServesTheFleetThatTheSeedsLeadTo(t *testing.T) {
 			w.dials("123")
 			w.follows("x")
 			givenUp, again := w.GivenUp(), w.GivenUp()
-			w.reload()
-			w.follows("x")
 			if givenUp == nil || givenUp.Group != "g" || again != nil {
 				t.Errorf("%q at %s: the fleet that is given up is %v, or is named twice", id, places, givenUp)
 			}
