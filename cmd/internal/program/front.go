@@ -118,7 +118,7 @@ func (a *frontArgs) parse(args []string, password string) (o frontport.Options, 
 		return o, err
 	}
 	if o.Waiters, err = core.ParseWaiters(cmp.Or(a.waiters, os.Getenv(pages.FrontWaiters))); err != nil {
-		return o, fmt.Errorf("--wait-out-outages: %w", err)
+		return o, fmt.Errorf("--wait-out-outages or %s: %w", pages.FrontWaiters, err)
 	}
 	o.Name = a.name
 	o.User = a.user
