@@ -45,7 +45,7 @@ func (k *Link) spread(successor *Link, more int) {
 func (t *stream) mayMigrate() bool {
 	s := t.session
 	isAllowed := (t.link.level >= keep.Migration || t.account.IsRecalled()) && len(t.formerLinks) < formerLinksMax
-	isLate := s.hasGivenUp() || t.silence() >= s.lateAfter() && s.clientHasLeft()
+	isLate := s.hasGivenUp() || t.silence() >= outageMin && s.clientHasLeft()
 	return isAllowed && s.phase == live && !isLate
 }
 

@@ -315,19 +315,17 @@ func TestLaterRequestsDoNotHideThatAClientHasGivenUp(t *testing.T) {
 	}
 }
 
-func TestReadingAheadCostsABulkLoadNothing(t *testing.T) {
-	r := liveRig(t, progressFrame(keep.Idle|keep.LoggedIn))
-	r.Timeouts.Forgotten = time.Minute
-	r.request("a")
-	r.cut()
-	r.pass(outageMin)
-	for range 4 {
-		r.request(strings.Repeat("b", ReadMax))
-	}
-	r.client.readError = io.EOF
-	r.session.Serve(true)
-	if carrier, isLive := r.session.carrier.(*stream); !r.session.requests.ended || !isLive || !carrier.mayMigrate() {
-		t.Errorf("the session cannot migrate; its phase is %d", r.session.phase)
+func TestBulkLoadIsSlowedDownUntilItsLinkCountsAsForgotten(t *testing.T) {
+	for forgotten, isPaused := range map[time.Duration]bool{time.Minute: true, outageMin: false} {
+		r := liveRig(t, progressFrame(keep.Idle|keep.LoggedIn))
+		r.Timeouts.Forgotten = forgotten
+		r.cut()
+		for range DetachedAheadMax / ReadMax / 2 {
+			r.request(strings.Repeat("b", ReadMax))
+		}
+		if r.session.paused != isPaused {
+			t.Errorf("with a limit of %v, the client is slowed down: %v", forgotten, !isPaused)
+		}
 	}
 }
 

@@ -103,7 +103,7 @@ func (s *Session) Serve(readable bool) {
 		s.readClient()
 	default:
 		s.paused = true
-		if !s.forwards() {
+		if !s.forwards() && !s.isInShortStall() {
 			s.client.WidenWindow()
 		}
 	}
@@ -129,7 +129,11 @@ func (s *Session) hasGivenUp() bool {
 // wantsInput reports whether to read from the client. Not reading applies backpressure, as a busy server would.
 func (s *Session) wantsInput() bool {
 	limit := aheadMax
-	if s.loggedIn && !s.forwards() && s.pool.readAhead <= readAheadMax {
+	switch {
+	case !s.loggedIn || s.forwards() || s.pool.readAhead > readAheadMax:
+	case s.isInShortStall():
+		limit += max(s.carrier.window()-int(s.requests.sent-s.frames.Progress.Taken), 0)
+	default:
 		limit = DetachedAheadMax
 	}
 	return s.phase == closing || s.requests.Unread() < limit || s.handOverWait.mustHoldRequests()
@@ -149,7 +153,7 @@ func (s *Session) readClient() {
 		s.requests.ended = true // A client that closes only its sending side still gets its replies.
 		s.finalWait = s.pool.Now - s.readAt
 		// A connection that many callers share keeps sending until its oldest request times out.
-		if s.isStalled && s.phase == live && s.waited(s.carrier.silence()) >= s.lateAfter() {
+		if s.isStalled && s.phase == live && s.waited(s.carrier.silence()) >= outageMin {
 			s.finalWait = max(s.finalWait, outageMin)
 		}
 	case len(b) > 0 && s.phase != closing:

@@ -32,13 +32,10 @@ func (s *Session) waited(silence time.Duration) time.Duration {
 	return min(silence, s.pool.Now-s.busySince)
 }
 
-// lateAfter returns the silence after which the requests of a client that has left are late. A bulk load gets longer:
-// it would still be sending, had the session not read ahead.
-func (s *Session) lateAfter() time.Duration {
-	if s.requests.Unread() > aheadMax+ReadMax {
-		return s.pool.Timeouts.Forgotten
-	}
-	return outageMin
+// isInShortStall reports whether to take no more from the client than its link would have. Otherwise a bulk load could
+// finish and close, and so be dropped.
+func (s *Session) isInShortStall() bool {
+	return s.isStalled && s.phase == live && s.handOverWait == nil && s.carrier.silence() < s.pool.Timeouts.Forgotten
 }
 
 // hasWaitedEnough reports whether to close the client. For one that waits outages out, even a request that is held here
