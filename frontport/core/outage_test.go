@@ -315,6 +315,21 @@ func TestLaterRequestsDoNotHideThatAClientHasGivenUp(t *testing.T) {
 	}
 }
 
+// The server's packets still arrive then, and keep the kernel from counting a silence.
+func TestLargeAbandonedRequestIsDroppedWithoutARoute(t *testing.T) {
+	for _, cannotSend := range []bool{true, false} {
+		r := liveRig(t, progressFrame(keep.Idle|keep.LoggedIn))
+		r.server.cannotSend = cannotSend
+		r.request(strings.Repeat("a", ReadMax))
+		r.request("b")
+		r.client.hasHungUp = true
+		r.pass(outageMin + r.Timeouts.pingPeriod())
+		if r.client.hasEnded != cannotSend {
+			t.Errorf("packets cannot leave: %v, but the session is dropped: %v", cannotSend, r.client.hasEnded)
+		}
+	}
+}
+
 func TestBulkLoadIsSlowedDownUntilItsLinkCountsAsForgotten(t *testing.T) {
 	for forgotten, isPaused := range map[time.Duration]bool{time.Minute: true, outageMin: false} {
 		r := liveRig(t, progressFrame(keep.Idle|keep.LoggedIn))

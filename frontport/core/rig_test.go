@@ -18,6 +18,7 @@ type socket struct {
 	unacknowledged      time.Duration
 	hasHungUp, hasEnded bool
 	hasFailed           bool
+	cannotSend          bool
 	readError           error
 }
 
@@ -32,6 +33,7 @@ func (s *socket) EndOutput()                            { s.hasEnded = true }
 func (s *socket) Close()                                { s.hasEnded = true }
 func (s *socket) HasHungUp() bool                       { return s.hasHungUp }
 func (s *socket) Unacknowledged() (time.Duration, bool) { return s.unacknowledged, true }
+func (s *socket) CannotSend() bool                      { return s.cannotSend }
 func (s *socket) Unsent() int                           { return 0 }
 func (s *socket) HasFailed() bool                       { return s.hasFailed }
 func (s *socket) RoundTrip() time.Duration              { return 0 }

@@ -73,6 +73,8 @@ type LinkSocket interface {
 	Socket
 	// Unacknowledged returns for how long TCP has repeated a packet in vain, and whether any bytes are undelivered.
 	Unacknowledged() (silence time.Duration, isPending bool)
+	// CannotSend reports whether packets do not even leave this machine. Unacknowledged may not show that.
+	CannotSend() bool
 	// DiscardOnClose keeps the undelivered bytes from arriving after Close.
 	DiscardOnClose()
 	RoundTrip() time.Duration

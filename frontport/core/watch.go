@@ -126,7 +126,11 @@ func (w *watch) askKernel() {
 	if k.socket == nil || k.isClosed {
 		return
 	}
-	switch silence, _ := k.socket.Unacknowledged(); {
+	silence, _ := k.socket.Unacknowledged()
+	if unheard := w.silence(); unheard >= outageMin && k.socket.CannotSend() {
+		silence = max(silence, unheard)
+	}
+	switch {
 	case w.isUnreachable() == (silence >= outageMin):
 	case w.isUnreachable():
 		w.lostAt = 0

@@ -32,3 +32,20 @@ func TestOnlyUnansweredPacketsAreSilence(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyBytesThatTCPWouldSendCannotBeSent(t *testing.T) {
+	for name, c := range map[string]struct {
+		info unix.TCPInfo
+		want bool
+	}{
+		"no route":         {unix.TCPInfo{Notsent_bytes: 9, Snd_wnd: 65536}, true},
+		"nothing to send":  {info: unix.TCPInfo{Snd_wnd: 65536}},
+		"packets in order": {info: unix.TCPInfo{Notsent_bytes: 9, Snd_wnd: 65536, Unacked: 10}},
+		"a busy peer":      {info: unix.TCPInfo{Notsent_bytes: 9000, Snd_wnd: 128}},
+	} {
+		c.info.Snd_mss = 1448
+		if cannotSend(&c.info) != c.want {
+			t.Errorf("%s: want %v", name, c.want)
+		}
+	}
+}

@@ -60,6 +60,18 @@ func Unacknowledged(fd int32) (silence time.Duration, isPending bool) {
 	return silenceOf(info), info.Unacked > 0 || info.Notsent_bytes > 0
 }
 
+// CannotSend reports whether the packets of a TCP connection do not leave this machine, as without a route. The kernel
+// does not say since when: each packet that still comes in makes Unacknowledged begin again.
+func CannotSend(fd int32) bool {
+	info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO)
+	return err == nil && cannotSend(info)
+}
+
+// cannotSend needs room for a whole packet at the peer, since TCP waits for that.
+func cannotSend(info *unix.TCPInfo) bool {
+	return info.Notsent_bytes > 0 && info.Unacked == 0 && info.Snd_wnd >= info.Snd_mss
+}
+
 // Repetitions returns how many repeated packets or probes in a row a TCP connection has sent without an answer. The
 // last may still be on its way.
 func Repetitions(fd int32) int {

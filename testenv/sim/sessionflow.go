@@ -122,4 +122,5 @@ func (w *linkFlow) Watch(bool)               {}
 func (w *linkFlow) RoundTrip() time.Duration { return moment }
 func (w *linkFlow) SendRate() uint64         { return 0 }
 func (w *linkFlow) LimitUnsent(int)          {}
+func (w *linkFlow) CannotSend() bool         { return false }
 func (w *linkFlow) DiscardOnClose()          {}
