@@ -373,6 +373,7 @@ func (f *follower) setTimeouts(fleet core.Fleet) {
 		fleet.RecoverWithin = max(fleet.RecoverWithin, s.fleet.RecoverWithin)
 	}
 	t := fleet.Timeouts(f.options.Wait, f.options.WaitIsSet)
+	t.SetLinger(f.options.Linger)
 	f.timeouts.Store(&t)
 	if f.options.KeepSessions && fleet.IsStrict && t.Wait <= fleet.DownAfter && !f.hasWarnedOfWait {
 		f.hasWarnedOfWait = true

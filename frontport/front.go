@@ -35,6 +35,8 @@ type Options struct {
 	// WaitIsSet means that the operator chose Wait. Otherwise the sentinels' settings may change it; see
 	// core.Fleet.Timeouts.
 	WaitIsSet bool
+	// Linger replaces the default of core.Timeouts.Linger, unless it is 0.
+	Linger time.Duration
 	// Waiters are the clients that wait out an outage.
 	Waiters core.Waiters
 	// MaxClients limits the number of clients, including those that are waiting for a primary.

@@ -26,7 +26,7 @@ func (e *exit) isOver() bool {
 	case isLeaving && hasSentAll && s.isAtRest(keep.Idle|keep.Listens):
 		return true
 	case s.isStalled && s.requests.ended && !s.requests.isDismissed:
-		return s.pool.Timeouts.dropsRequests(s.finalWait, s.carrier.silence())
+		return s.isLate()
 	case s.phase != live:
 		return s.client.HasFailed() || s.requests.ended && hasSentAll
 	}

@@ -45,8 +45,7 @@ func (k *Link) spread(successor *Link, more int) {
 func (t *stream) mayMigrate() bool {
 	s := t.session
 	isAllowed := (t.link.level >= keep.Migration || t.account.IsRecalled()) && len(t.formerLinks) < formerLinksMax
-	isLate := s.hasGivenUp() || t.silence() >= outageMin && s.clientHasLeft()
-	return isAllowed && s.phase == live && !isLate
+	return isAllowed && s.phase == live && !s.isLate()
 }
 
 func (t *stream) migrate(to *Link) {

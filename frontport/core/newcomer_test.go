@@ -42,9 +42,10 @@ func TestNewClientThatHasLeftIsServedOnlyOnAHealthyPath(t *testing.T) {
 			r.pass(giveUpMin)
 			r.connect()
 		}},
-		"the only link is cut off": {connect: func(r *rig) {
+		"the only link is long cut off": {connect: func(r *rig) {
 			r.connect()
 			r.link.watch.lostAt = r.Now
+			r.Timeouts.Linger = 0
 			r.admitAgain(0)
 		}},
 		"the server has just closed the link": {isServed: true, connect: func(r *rig) {

@@ -253,20 +253,25 @@ func TestRefusedDialsDoNotGrowWithTheClients(t *testing.T) {
 }
 
 func TestClientThatHasSentAndClosedOutlastsItsLink(t *testing.T) {
-	const end = "E\x00\x00\x00\x01"
+	const end, linger = "E\x00\x00\x00\x01", time.Minute
 	for name, c := range map[string]struct {
-		waited, silence time.Duration
-		isServed        bool
+		waited, oldestWait, silence, option time.Duration
+		isServed                            bool
 	}{
-		"a few packets are lost": {silence: outageMin / 2, isServed: true},
-		"an outage":              {silence: outageMin},
-		"it has given up":        {silence: outageMin / 2, waited: giveUpMin},
+		"a short outage":                     {silence: linger / 2, isServed: true},
+		"a long one":                         {silence: linger},
+		"it has given up":                    {silence: outageMin / 2, waited: giveUpMin},
+		"shared, and a few packets are lost": {silence: outageMin / 2, oldestWait: giveUpMin, isServed: true},
+		"shared, in an outage":               {silence: outageMin, oldestWait: giveUpMin},
+		"a long option":                      {silence: linger, oldestWait: giveUpMin, option: 2 * linger, isServed: true},
+		"a short option":                     {silence: outageMin / 2, option: time.Millisecond},
 	} {
 		r := liveRig(t, progressFrame(keep.Idle))
-		r.Timeouts.Forgotten = time.Minute // A long down-after-milliseconds must not let late requests migrate.
+		r.Timeouts.Linger = linger
+		r.Timeouts.SetLinger(c.option)
 		first := r.link
 		r.request("a")
-		r.session.requests.ended, r.session.finalWait = true, c.waited
+		r.session.requests.ended, r.session.finalWait, r.session.oldestWait = true, c.waited, c.oldestWait
 		r.session.Serve(false)
 		r.links.flush()
 		r.Now += c.silence
@@ -282,6 +287,35 @@ func TestClientThatHasSentAndClosedOutlastsItsLink(t *testing.T) {
 			if out := string(r.server.out); !strings.Contains(out, "aK") || !strings.Contains(out, end) {
 				t.Errorf("%s: the server gets %q", name, out)
 			}
+		}
+	}
+}
+
+func TestNewClientThatHasSentAndClosedOutlastsAShortOutage(t *testing.T) {
+	for name, c := range map[string]struct {
+		linger, waited time.Duration
+		isServed       bool
+	}{
+		"a short outage":  {linger: time.Minute, isServed: true},
+		"a long one":      {linger: outageMin},
+		"it has given up": {linger: time.Minute, waited: giveUpMin},
+	} {
+		r := liveRig(t, progressFrame(keep.Idle))
+		r.Timeouts.Linger = c.linger
+		r.cut()
+		client := socket{in: []byte("a")}
+		s := r.Admit(&client, netip.AddrPort{}, Entry{}, 0)
+		s.Serve(true)
+		r.pass(c.waited)
+		client.readError = io.EOF
+		s.Serve(true)
+		r.pass(outageMin)
+		if carrier, isStream := s.carrier.(*stream); isStream && carrier.link.socket == nil {
+			carrier.link.Fail(errors.New("i/o timeout"))
+		}
+		s.search.arrive(nil)
+		if isServed := s.phase == live; isServed != c.isServed {
+			t.Errorf("%s: the session is served: %v", name, isServed)
 		}
 	}
 }
@@ -302,7 +336,7 @@ func TestQuitDoesNotHideThatAClientHasGivenUp(t *testing.T) {
 func TestLaterRequestsDoNotHideThatAClientHasGivenUp(t *testing.T) {
 	for earlier, want := range map[string]bool{"a": true, "": false} {
 		r := liveRig(t, progressFrame(keep.Idle))
-		r.Timeouts.Forgotten = time.Minute
+		r.Timeouts.Linger = time.Minute
 		r.request(earlier)
 		r.cut()
 		r.pass(outageMin)
@@ -330,16 +364,16 @@ func TestLargeAbandonedRequestIsDroppedWithoutARoute(t *testing.T) {
 	}
 }
 
-func TestBulkLoadIsSlowedDownUntilItsLinkCountsAsForgotten(t *testing.T) {
-	for forgotten, isPaused := range map[time.Duration]bool{time.Minute: true, outageMin: false} {
+func TestBulkLoadIsSlowedDownForAsLongAsItWouldLinger(t *testing.T) {
+	for linger, isPaused := range map[time.Duration]bool{time.Minute: true, outageMin: false} {
 		r := liveRig(t, progressFrame(keep.Idle|keep.LoggedIn))
-		r.Timeouts.Forgotten = forgotten
+		r.Timeouts.Linger = linger
 		r.cut()
 		for range DetachedAheadMax / ReadMax / 2 {
 			r.request(strings.Repeat("b", ReadMax))
 		}
 		if r.session.paused != isPaused {
-			t.Errorf("with a limit of %v, the client is slowed down: %v", forgotten, !isPaused)
+			t.Errorf("with a limit of %v, the client is slowed down: %v", linger, !isPaused)
 		}
 	}
 }

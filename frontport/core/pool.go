@@ -107,7 +107,7 @@ func (p *Pool) RetireLinks() {
 // hasOutage reports whether the last attempt to reach the primary has failed, or a link to it is long cut off.
 func (p *Pool) hasOutage() bool {
 	return p.mover.trouble != nil || slices.ContainsFunc(p.links.all, func(k *Link) bool {
-		return k.watch.isUnreachable() && !k.watch.isFormer && k.watch.silence() >= p.Timeouts.Forgotten
+		return k.watch.isLongCutOff() && !k.watch.isFormer
 	})
 }
 

@@ -29,7 +29,7 @@ func (t *Timeouts) EndsRelay(f RelayedFlow, c RelayedClient) bool {
 		if f.HasPath { // Congestion can silence one connection for long.
 			lost = 0
 		}
-		if waited, hasLeft := c.HasLeft(); hasLeft && t.dropsRequests(waited, lost) {
+		if waited, hasLeft := c.HasLeft(); hasLeft && (waited >= giveUpMin || lost >= t.Linger) {
 			return true
 		}
 	}

@@ -14,7 +14,7 @@ func (c relayedClient) HasLeft() (time.Duration, bool) { return c.waited, c.hasL
 func (c relayedClient) WaitsOutOutages() bool          { return c.waits }
 
 func TestWhenARelayedClientIsClosed(t *testing.T) {
-	limits := Timeouts{Wait: 5 * time.Second, Forgotten: 3 * time.Second, BusyFailover: 8 * time.Second}
+	limits := Timeouts{Wait: 5 * time.Second, Linger: 3 * time.Second, BusyFailover: 8 * time.Second}
 	gaveUp, sentAndClosed := relayedClient{waited: giveUpMin, hasLeft: true}, relayedClient{hasLeft: true}
 	for name, c := range map[string]struct {
 		flow   RelayedFlow
@@ -23,9 +23,9 @@ func TestWhenARelayedClientIsClosed(t *testing.T) {
 	}{
 		"gave up on a healthy path":         {client: gaveUp},
 		"gave up while a packet is lost":    {RelayedFlow{Silence: 1}, gaveUp, true},
-		"sent and closed in a short outage": {RelayedFlow{Silence: limits.Forgotten - 1}, sentAndClosed, false},
-		"sent and closed in a long one":     {RelayedFlow{Silence: limits.Forgotten}, sentAndClosed, true},
-		"sent and closed in congestion":     {RelayedFlow{Silence: limits.Forgotten, HasPath: true}, sentAndClosed, false},
+		"sent and closed in a short outage": {RelayedFlow{Silence: limits.Linger - 1}, sentAndClosed, false},
+		"sent and closed in a long one":     {RelayedFlow{Silence: limits.Linger}, sentAndClosed, true},
+		"sent and closed in congestion":     {RelayedFlow{Silence: limits.Linger, HasPath: true}, sentAndClosed, false},
 		"gave up in congestion":             {RelayedFlow{Silence: 1, HasPath: true}, gaveUp, true},
 		"the network has healed":            {flow: RelayedFlow{Silence: time.Hour}},
 		"the outage has lasted the wait":    {flow: RelayedFlow{Silence: time.Hour, Outage: limits.Wait}, want: true},

@@ -118,7 +118,8 @@ func (q *search) try() {
 		q.greet(q.terms())
 		t := p.links.carry(s)
 		s.carrier = t
-		q.isHeld = q.isHeld || t.link.watch.isUnreachable()
+		q.isHeld = q.isHeld || t.link.watch.isLongCutOff()
+		q.wasDelayed = q.wasDelayed || t.link.watch.isUnreachable()
 	} else {
 		q.greet(nil)
 		s.carrier = newOwnLink(s)

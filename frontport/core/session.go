@@ -39,6 +39,8 @@ type Session struct {
 	// readAt is when its last request was read, or reading has resumed. finalWait is the time from then to the end of
 	// its input.
 	readAt, finalWait time.Duration
+	// oldestWait is how much of a silence its oldest unanswered request had waited through at that end.
+	oldestWait time.Duration
 	// liveSince is when its present server has accepted the session.
 	liveSince time.Duration
 
@@ -152,9 +154,8 @@ func (s *Session) readClient() {
 		}
 		s.requests.ended = true // A client that closes only its sending side still gets its replies.
 		s.finalWait = s.pool.Now - s.readAt
-		// A connection that many callers share keeps sending until its oldest request times out.
-		if s.isStalled && s.phase == live && s.waited(s.carrier.silence()) >= outageMin {
-			s.finalWait = max(s.finalWait, outageMin)
+		if s.phase == live {
+			s.oldestWait = s.waited(s.carrier.silence())
 		}
 	case len(b) > 0 && s.phase != closing:
 		isFirst := s.requests.Unread() == 0

@@ -12,13 +12,16 @@ import (
 // endure is called a few times a second while the session's carrier has been silent for outageMin or longer. isCutOff
 // says that packets are lost. Otherwise the server may only be busy.
 func (s *Session) endure(silence time.Duration, isCutOff bool) {
+	if s.phase == greeting && isCutOff {
+		s.search.wasDelayed = true
+	}
 	if s.phase != live {
 		return
 	}
 	s.isStalled = s.isStalled || isCutOff
 	unserved := min(silence-s.pool.watcher.stall, s.pool.Now-s.liveSince) // A frozen front port could hear nothing.
 	// The end of its input may be behind unread requests.
-	if s.isStalled && s.paused && silence >= s.pool.Timeouts.Forgotten && s.client.HasHungUp() {
+	if s.isStalled && s.paused && silence >= s.pool.Timeouts.Linger && s.client.HasHungUp() {
 		s.exit.finish()
 	} else if s.hasWaitedEnough(unserved) {
 		s.replies.held.Clear(&s.pool.blocks)
@@ -32,10 +35,24 @@ func (s *Session) waited(silence time.Duration) time.Duration {
 	return min(silence, s.pool.Now-s.busySince)
 }
 
+// isLate reports whether the client has left, and its undelivered requests must not run. One that has given up may be
+// repeating them elsewhere. One that has sent and closed is not, so a short outage must not cost it its requests.
+func (s *Session) isLate() bool {
+	silence, linger := s.carrier.silence(), s.pool.Timeouts.Linger
+	oldestWait := s.oldestWait
+	if !s.requests.ended {
+		oldestWait = s.waited(silence)
+	}
+	if oldestWait >= giveUpMin {
+		linger = s.pool.Timeouts.SharedLinger
+	}
+	return s.hasGivenUp() || silence >= linger && s.clientHasLeft()
+}
+
 // isInShortStall reports whether to take no more from the client than its link would have. Otherwise a bulk load could
 // finish and close, and so be dropped.
 func (s *Session) isInShortStall() bool {
-	return s.isStalled && s.phase == live && s.handOverWait == nil && s.carrier.silence() < s.pool.Timeouts.Forgotten
+	return s.isStalled && s.phase == live && s.handOverWait == nil && s.carrier.silence() < s.pool.Timeouts.Linger
 }
 
 // hasWaitedEnough reports whether to close the client. For one that waits outages out, even a request that is held here

@@ -21,9 +21,12 @@ type Timeouts struct {
 
 	// Link is how long a link may be silent while its server answers another.
 	Link time.Duration
-	// Forgotten is Link for a connection without pings. Giving that up closes its client, so it gets longer. It also
-	// limits the outage through which a client is served that has sent and closed.
+	// Forgotten is Link for a connection without pings. Giving that up closes its client, so it gets longer.
 	Forgotten time.Duration
+	// Linger is the silence from which the undelivered requests of a client that has sent and closed are dropped.
+	// SharedLinger replaces it if an earlier request had waited by then: a connection that many callers share keeps
+	// sending until its oldest request times out.
+	Linger, SharedLinger time.Duration
 	// HandOverWait is the silence of a former primary after which no session waits for a hand-over. 0 means never.
 	HandOverWait time.Duration
 
@@ -59,17 +62,16 @@ func (f Fleet) Timeouts(wait time.Duration, isSet bool) Timeouts {
 	// Most of the wait is left for a client that connects just as a link dies.
 	t.Link = max(min(link, t.Wait/3), timers.SilenceMin)
 	t.Forgotten = max(link, 2*t.Link, outageMin)
+	t.Linger, t.SharedLinger = t.Forgotten, outageMin
 	if f.RecoverWithin != 0 {
 		t.Retry, t.HandOverWait = min(max(f.Crash()/4, DialPause), retryMax), t.Link
 	}
 	return t
 }
 
-// dropsRequests reports whether the undelivered requests of a client that has left must not run, after it has waited so
-// long, and packets have been lost for silence. One that has given up may be repeating them elsewhere. One that has
-// sent and closed is not, so a short outage or congestion must not cost it its requests.
-func (t *Timeouts) dropsRequests(waited, silence time.Duration) bool {
-	return waited >= giveUpMin || silence >= t.Forgotten
+// SetLinger applies the operator's choice, unless that is 0.
+func (t *Timeouts) SetLinger(d time.Duration) {
+	t.Linger, t.SharedLinger = cmp.Or(d, t.Linger), cmp.Or(d, t.SharedLinger)
 }
 
 // IsQuit reports whether b is a QUIT alone. Some libraries send one as they give up, so it is not their last request.

@@ -107,6 +107,10 @@ func (w *watch) isSuspect() bool {
 
 func (w *watch) isUnreachable() bool { return w.lostAt != 0 }
 
+func (w *watch) isLongCutOff() bool {
+	return w.isUnreachable() && w.silence() >= w.link.pool.Timeouts.Linger
+}
+
 func (w *watch) isHealthy() bool {
 	return w.firstPongAt != 0 && !w.link.isClosed && !w.isReplaced && !w.isSuspect()
 }
@@ -120,7 +124,7 @@ func (w *watch) isSettled() bool {
 func (w *watch) isOver() bool { return w.isReplaced || w.link.isClosed }
 
 // askKernel finds out whether the link is cut off: its packets get no acknowledgement. That needs no spare, since the
-// kernel of a busy server acknowledges. New sessions get another link.
+// kernel of a busy server acknowledges.
 func (w *watch) askKernel() {
 	k := w.link
 	if k.socket == nil || k.isClosed {
@@ -139,13 +143,14 @@ func (w *watch) askKernel() {
 		}
 	default:
 		w.lostAt = max(k.pool.Now-silence, 1)
-		k.pool.links.avoid(k)
 	}
 }
 
 // tellSessions passes a long silence on to the link's sessions. To them, a primary that does not serve is silent too.
 func (w *watch) tellSessions() {
-	if k := w.link; w.isUnreachable() && w.silence() >= k.pool.Timeouts.Forgotten { // These have nothing to lose.
+	// New sessions stay for as long as they would be served if they sent and closed, since a failed dial ends that.
+	if k := w.link; w.isLongCutOff() {
+		k.pool.links.avoid(k)
 		k.loseStreams(errUnreachable, func(t *stream) bool { return t.session.phase == greeting })
 	}
 	if silence := max(w.silence(), w.link.pool.Unavailable); silence >= outageMin {

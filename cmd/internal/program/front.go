@@ -53,6 +53,7 @@ type frontArgs struct {
 	sentinels, name, bind, user  string
 	waiters                      string
 	port, waitMs, drainMs        int
+	lingerMs                     int
 	maxClients, threads          int
 	tls, keepSessions, waitIsSet bool
 	prefersLearned               bool
@@ -77,6 +78,7 @@ func (a *frontArgs) flags() []cli.Flag {
 			return nil
 		}},
 		&cli.StringFlag{Name: "wait-out-outages", Destination: &a.waiters},
+		&cli.IntFlag{Name: "linger-milliseconds", Destination: &a.lingerMs},
 		&cli.IntFlag{Name: "maxclients", Value: 10000, Destination: &a.maxClients},
 		&cli.IntFlag{Name: "io-threads", Value: 1, Destination: &a.threads},
 		&cli.StringFlag{Name: "sentinel-user", Destination: &a.user},
@@ -112,6 +114,7 @@ func (a *frontArgs) parse(args []string, password string) (o frontport.Options, 
 	if err := errors.Join(a.parseUnixPerm(), inRange("port", cmp.Or(a.port, 1), 65535),
 		inRange("io-threads", a.threads, frontThreadsMax),
 		inRange("wait-milliseconds", a.waitMs, int(frontWaitMax.Milliseconds())),
+		inRange("linger-milliseconds", cmp.Or(a.lingerMs, 1), int(frontWaitMax.Milliseconds())),
 		inRange("drain-milliseconds", cmp.Or(a.drainMs, 1), int(frontDrainMax.Milliseconds())),
 		inRange("maxclients", a.maxClients, frontClientsMax),
 		inRange("http-port", cmp.Or(a.httpPort, 1), 65535)); err != nil {
@@ -128,6 +131,7 @@ func (a *frontArgs) parse(args []string, password string) (o frontport.Options, 
 	o.KeepSessions = a.keepSessions
 	o.Wait = time.Duration(a.waitMs) * time.Millisecond
 	o.WaitIsSet = a.waitIsSet
+	o.Linger = time.Duration(a.lingerMs) * time.Millisecond
 	o.DrainOver = time.Duration(a.drainMs) * time.Millisecond
 	if o.Sentinels, err = parseSentinels(a.sentinels); err != nil || !a.tls {
 		return o, err
