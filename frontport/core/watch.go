@@ -131,8 +131,8 @@ func (w *watch) askKernel() {
 		return
 	}
 	silence, _ := k.socket.Unacknowledged()
-	if unheard := w.silence(); unheard >= outageMin && k.socket.CannotSend() {
-		silence = max(silence, unheard)
+	if w.silence() >= outageMin && k.socket.CannotSend() {
+		silence = max(silence, w.silence())
 	}
 	switch {
 	case w.isUnreachable() == (silence >= outageMin):
