@@ -43,6 +43,16 @@ func (f *follower) scene(c *discovery.Contact, fleet *checkin.Fleet) paths.Scene
 	return s
 }
 
+// logAnswer logs the first answer of a row.
+func (f *follower) logAnswer(sentinel Address, primary string) {
+	if f.tracker.IsStranger(sentinel) {
+		f.log.Warn().Stringer("sentinel", sentinel).Str("its_primary", primary).
+			Msg("A sentinel watches another fleet; this front port stays with its own until it is restarted")
+	} else {
+		f.log.Info().Stringer("sentinel", sentinel).Msg("A sentinel names the primary")
+	}
+}
+
 // logMembers logs a change of the group or its members.
 func (f *follower) logMembers(fleet checkin.Fleet) {
 	if fleet.Group == f.logged.Group && slices.Equal(fleet.Members, f.logged.Members) {

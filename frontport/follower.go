@@ -393,7 +393,7 @@ func (f *follower) conclude(s *source, address string) {
 	case address == s.before:
 		s.roster, s.isPolled = s.offered, s.offered.Stamp == ""
 		if f.tracker.Hear(s.Address, discovery.Answer{Primary: address, Epoch: s.epoch, Roster: s.roster}, f.port.now()) {
-			f.log.Info().Stringer("sentinel", s.Address).Msg("A sentinel names the primary")
+			f.logAnswer(s.Address, address)
 		}
 		f.publishContact()
 		if !s.isPolled {

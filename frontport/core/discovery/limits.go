@@ -9,6 +9,8 @@ const (
 	// below a client's default wait, so that the learned sentinels can still serve the first client.
 	addressWait = 2 * time.Second
 	nameWait    = 4 * time.Second
+	// lateAnswerMin is when TCP repeats the first packet of a connection.
+	lateAnswerMin = time.Second
 	// succeedAfter is how long other sentinels must answer, and the group stay silent, before they may replace it.
 	succeedAfter = 3 * time.Second
 	// strandedAfter is how long no sentinel must answer before the servers and the log are told.

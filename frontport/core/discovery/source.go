@@ -2,6 +2,7 @@ package discovery
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"valkey/protocol/checkin"
@@ -16,6 +17,8 @@ type source struct {
 	toldAt time.Duration
 	// answersSince is when the current row of answers began.
 	answersSince time.Duration
+	// hasFailed is set once an attempt to ask here has failed.
+	hasFailed bool
 	// hasLeft is set once the fleet has given this address up.
 	hasLeft bool
 	// hadMember is set once a member has answered here.
@@ -30,6 +33,13 @@ const unasked = "has not answered yet"
 func (s *source) answers() bool   { return s.view.trouble == "" }
 func (s *source) wasHeard() bool  { return s.view.primary != "" }
 func (s *source) isUnasked() bool { return s.view.trouble == unasked }
+
+// deniesLogin reports whether the last attempt has failed on the password or on a certificate.
+func (s *source) deniesLogin() bool {
+	why := s.view.trouble
+	return strings.HasPrefix(why, "WRONGPASS") || strings.HasPrefix(why, "NOAUTH") ||
+		strings.Contains(why, "tls: ") && strings.Contains(why, "certificate")
+}
 
 func (s *source) agreesWith(other *source) bool {
 	return s.answers() && other.answers() && s.view.primary == other.view.primary

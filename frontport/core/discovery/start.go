@@ -19,7 +19,7 @@ func (t *Tracker) weighMemory(now time.Duration) {
 	confirms := func(s *source) bool { return answers(s) && s.watches(t.learned) }
 	agreeing := count(t.sources, confirms)
 	opposing := count(t.sources, answers) - agreeing
-	open := count(t.sources, func(s *source) bool { return g.isSeed(s) && s.isUnasked() && now-g.beganAt < s.patience() })
+	open := count(t.sources, func(s *source) bool { return g.isSeed(s) && s.isOpen(now-g.beganAt) })
 	// A few addresses pass to another fleet by chance, but a name may have been pointed at the first sentinel of a new
 	// one. A wrong guess would misdirect writes, so neither fleet is then served until more seeds answer.
 	isRepointed := func(s *source) bool { return answers(s) && !confirms(s) && !hosts.IsAddress(s.Host) }
@@ -29,6 +29,8 @@ func (t *Tracker) weighMemory(now time.Duration) {
 		t.givenUp, t.learned = t.learned, nil
 		*g = group{seeds: g.seeds, beganAt: g.beganAt}
 		t.updateSources()
+	case t.usesMemory && !t.hasAskedAgain && agreeing == 0 && t.hasLateAnswer():
+		t.askSeedsAgain(now)
 	case t.usesMemory:
 	case agreeing >= opposing+open, agreeing > opposing && now-g.beganAt >= startMax, areStrays:
 		t.usesMemory = true
@@ -41,12 +43,34 @@ func (t *Tracker) weighMemory(now time.Duration) {
 	}
 }
 
-// patience returns how long a start waits for the first answer of a seed.
-func (s *source) patience() time.Duration {
+// isOpen reports whether a seed has yet to say where it leads, so long after the start. A name that denies the login
+// leads somewhere, perhaps to the fleet that is meant.
+func (s *source) isOpen(waited time.Duration) bool {
 	if hosts.IsAddress(s.Host) {
-		return addressWait
+		return s.isUnasked() && waited < addressWait
 	}
-	return nameWait
+	return s.isUnasked() && waited < nameWait || s.deniesLogin()
+}
+
+// hasLateAnswer reports whether a learned sentinel answers that did not at first.
+func (t *Tracker) hasLateAnswer() bool {
+	g := &t.group
+	return slices.ContainsFunc(t.sources, func(s *source) bool {
+		return !g.isSeed(s) && s.answers() && (s.hasFailed || s.answersSince-g.beganAt >= lateAnswerMin)
+	})
+}
+
+// askSeedsAgain begins the start anew. The seeds may have failed only because this machine had no network yet, and a
+// learned address would then answer before a name is looked up.
+func (t *Tracker) askSeedsAgain(now time.Duration) {
+	t.group = group{seeds: t.group.seeds, beganAt: now}
+	t.usesMemory, t.hasAskedAgain = false, true
+	t.updateSources()
+	for _, s := range t.sources {
+		if !s.answers() {
+			s.view.trouble = unasked
+		}
+	}
 }
 
 // GivenUp returns the learned fleet that the options no longer lead to, once. Otherwise it returns nil. The shell

@@ -22,6 +22,8 @@ type Tracker struct {
 	// usesMemory is set once the group is that fleet.
 	learned    *checkin.Fleet
 	usesMemory bool
+	// hasAskedAgain is set by askSeedsAgain.
+	hasAskedAgain bool
 	// givenUp is the next result of GivenUp.
 	givenUp *checkin.Fleet
 }
@@ -87,7 +89,7 @@ func (t *Tracker) Confirm(at Address, now time.Duration) { t.source(at).view.hea
 func (t *Tracker) Lose(at Address, why string, now time.Duration) (isNews bool) {
 	s := t.source(at)
 	isNews = s.answers() || s.isUnasked()
-	s.view.trouble = why
+	s.view.trouble, s.hasFailed = why, true
 	t.review(now)
 	return isNews
 }
@@ -123,6 +125,12 @@ func (t *Tracker) Memory() (fleet *checkin.Fleet, isKnown bool) {
 		return new(g.fleet), true
 	}
 	return nil, count(t.sources, (*source).answers) == len(t.sources)
+}
+
+// IsStranger reports whether the sentinel at an address names a primary of another fleet than the one that is served.
+func (t *Tracker) IsStranger(at Address) bool {
+	s := t.source(at)
+	return t.primary != "" && t.group.fleet.Group != "" && s.answers() && !t.group.belongs(s)
 }
 
 // LostFrom returns the members in the roster of a sentinel that do not answer. A sentinel that is not believed gets no

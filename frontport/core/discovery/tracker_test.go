@@ -1,6 +1,7 @@
 package discovery
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"testing"
@@ -16,6 +17,8 @@ type world struct {
 	now     time.Duration
 	seeds   []Address
 	running map[Address]Answer
+	// denials are the errors of the addresses that are not just silent.
+	denials map[Address]string
 	learned checkin.Fleet
 }
 
@@ -96,7 +99,7 @@ func (w *world) ask(at Address) {
 	if answer, runs := w.running[at]; runs {
 		w.Hear(at, answer, w.now)
 	} else {
-		w.Lose(at, "silent", w.now)
+		w.Lose(at, cmp.Or(w.denials[at], "silent"), w.now)
 	}
 }
 
@@ -256,6 +259,53 @@ func TestSeedsDecideUntilThereIsAPrimary(t *testing.T) {
 	w.follows("")
 	w.run("other", "123", "x", 0)
 	w.follows("x")
+}
+
+func TestNameThatDeniesTheLoginLeadsSomewhere(t *testing.T) {
+	for _, why := range []string{"WRONGPASS invalid", "NOAUTH needed", "remote error: tls: bad certificate"} {
+		for seed, want := range map[rune]string{'p': "", '1': "a"} {
+			w := newWorld(t, string(seed))
+			w.learned = replaced(t).Fleet()
+			w.run("g", "567", "a", 1)
+			w.denials = map[Address]string{place(seed): why}
+			w.restart()
+			w.follows(want)
+		}
+	}
+}
+
+func TestSeedsDecideWhenTheNetworkComesLate(t *testing.T) {
+	for _, learnedFails := range []bool{true, false} {
+		for seeds, want := range map[string]string{"p": "x", "q": "a"} {
+			w := newWorld(t, seeds)
+			w.learned = replaced(t).Fleet()
+			w.restart()
+			w.ask(w.seeds[0])
+			if learnedFails {
+				w.ask(place('5'))
+			} else {
+				w.now += lateAnswerMin
+			}
+			w.run("g", "567", "a", 1)
+			w.run("other", "p", "x", 0)
+			w.ask(place('5'))
+			if w.Primary() != "" {
+				t.Fatal("the learned fleet is served before the seed has been asked again")
+			}
+			w.follows(want)
+		}
+	}
+}
+
+func TestOnlyAnotherFleetsSentinelIsAStranger(t *testing.T) {
+	w := newWorld(t, "123")
+	w.run("g", "123", "a", 1)
+	w.follows("a")
+	w.run("other", "1", "x", 0)
+	w.ask(place('1'))
+	if !w.IsStranger(place('1')) || w.IsStranger(place('2')) {
+		t.Errorf("strangers: the first %v, the second %v", w.IsStranger(place('1')), w.IsStranger(place('2')))
+	}
 }
 
 func TestRetiredSeedDoesNotHideTheFleetThatItWatches(t *testing.T) {
