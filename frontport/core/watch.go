@@ -148,13 +148,14 @@ func (w *watch) askKernel() {
 
 // tellSessions passes a long silence on to the link's sessions. To them, a primary that does not serve is silent too.
 func (w *watch) tellSessions() {
+	k := w.link
 	// New sessions stay for as long as they would be served if they sent and closed, since a failed dial ends that.
-	if k := w.link; w.isLongCutOff() {
+	if w.isLongCutOff() {
 		k.pool.links.avoid(k)
 		k.loseStreams(errUnreachable, func(t *stream) bool { return t.session.phase == greeting })
 	}
-	if silence := max(w.silence(), w.link.pool.Unavailable); silence >= outageMin {
-		for _, t := range w.link.orderedStreams() {
+	if silence := max(w.silence(), k.pool.Unavailable); silence >= outageMin {
+		for _, t := range k.orderedStreams() {
 			t.session.endure(silence, w.isUnreachable())
 		}
 	}
