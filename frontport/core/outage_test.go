@@ -86,6 +86,16 @@ func TestRemoteClientLeavesASilentPrimaryThatIsNotReplaced(t *testing.T) {
 	}
 }
 
+func TestRemoteClientThatHasSentAndClosedLingersBeyondTheWait(t *testing.T) {
+	r := liveRig(t, progressFrame(keep.Idle))
+	r.Timeouts.Linger, r.session.address = 2*r.Timeouts.Wait, remoteClient
+	r.request("a")
+	r.client.readError = io.EOF
+	r.session.Serve(true)
+	r.cut()
+	r.expectEndAfter(r.Timeouts.Linger - outageMin)
+}
+
 func TestFrontPortsOwnStallIsNoWaitForThePrimary(t *testing.T) {
 	r := liveRig(t, progressFrame(keep.Listens))
 	r.session.address = remoteClient

@@ -29,8 +29,8 @@ func (t *Timeouts) EndsRelay(f RelayedFlow, c RelayedClient) bool {
 		if f.HasPath { // Congestion can silence one connection for long.
 			lost = 0
 		}
-		if waited, hasLeft := c.HasLeft(); hasLeft && (waited >= giveUpMin || lost >= t.Linger) {
-			return true
+		if waited, hasLeft := c.HasLeft(); hasLeft {
+			return waited >= giveUpMin || lost >= t.Linger
 		}
 	}
 	return (f.Outage >= t.Wait || f.Unserved >= max(t.Wait, t.BusyFailover)) && !c.WaitsOutOutages()

@@ -24,6 +24,7 @@ func TestWhenARelayedClientIsClosed(t *testing.T) {
 		"gave up on a healthy path":         {client: gaveUp},
 		"gave up while a packet is lost":    {RelayedFlow{Silence: 1}, gaveUp, true},
 		"sent and closed in a short outage": {RelayedFlow{Silence: limits.Linger - 1}, sentAndClosed, false},
+		"it has left, so it is not trapped": {RelayedFlow{Silence: 1, Outage: limits.Wait}, sentAndClosed, false},
 		"sent and closed in a long one":     {RelayedFlow{Silence: limits.Linger}, sentAndClosed, true},
 		"sent and closed in congestion":     {RelayedFlow{Silence: limits.Linger, HasPath: true}, sentAndClosed, false},
 		"gave up in congestion":             {RelayedFlow{Silence: 1, HasPath: true}, gaveUp, true},

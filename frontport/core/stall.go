@@ -66,6 +66,8 @@ func (s *Session) hasWaitedEnough(silence time.Duration) bool {
 	switch {
 	case silence < wait, !s.isStalled && silence < t.BusyFailover:
 		return false
+	case s.isStalled && s.clientHasLeft(): // It is not trapped, so isLate decides.
+		return false
 	case flags.Has(keep.Caches): // It must not go without invalidations for longer.
 		return s.isStalled || !s.waitsOutOutages()
 	case s.asksNothing(keep.Idle):
