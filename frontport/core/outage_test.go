@@ -34,6 +34,7 @@ var remoteClient = netip.MustParseAddrPort("192.0.2.1:1")
 
 func TestHowLongASessionWaits(t *testing.T) {
 	const wait, option = 45 * time.Second, 7 * time.Second
+	congestion := Fleet{}.Timeouts(option, true).Forgotten
 	for name, c := range map[string]struct {
 		flags             keep.Flags
 		before, meanwhile string
@@ -49,7 +50,8 @@ func TestHowLongASessionWaits(t *testing.T) {
 		"subscriber that sends":     {flags: keep.Listens, meanwhile: "a", stalled: outageMax, detached: outageMax},
 		"has not run":               {flags: keep.Idle, meanwhile: "a", stalled: outageMax, detached: wait},
 		"cache":                     {flags: keep.Idle | keep.Caches, stalled: wait, detached: wait},
-		"may have run, option set":  {flags: keep.Idle, before: "a", isSet: true, stalled: option, detached: option},
+		"may have run, option set":  {flags: keep.Idle, before: "a", isSet: true, stalled: congestion + option, detached: option},
+		"cache, option set":         {flags: keep.Idle | keep.Caches, isSet: true, stalled: congestion + option, detached: option},
 
 		"remote, idle":         {flags: keep.Idle, isRemote: true},
 		"remote, may have run": {flags: keep.Idle, before: "a", isRemote: true, stalled: wait, detached: wait},

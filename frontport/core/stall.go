@@ -68,14 +68,16 @@ func (s *Session) hasWaitedEnough(silence time.Duration) bool {
 		return false
 	case s.isStalled && s.clientHasLeft(): // It is not trapped, so isLate decides.
 		return false
-	case flags.Has(keep.Caches): // It must not go without invalidations for longer.
-		return s.isStalled || !s.waitsOutOutages()
-	case s.asksNothing(keep.Idle):
+	case s.asksNothing(keep.Idle) && !flags.Has(keep.Caches):
 		return false
 	case !s.waitsOutOutages():
-		return flags.Has(keep.Listens) || s.waited(silence) >= wait
+		return flags.Has(keep.Listens|keep.Caches) || s.waited(silence) >= wait
 	}
-	return s.isStalled && !s.asksNothing(keep.Listens) && s.waited(silence) >= t.OutcomeWait
+	lost := silence - t.Forgotten // Until then the link may only be congested.
+	if flags.Has(keep.Caches) {   // It must not go without invalidations for longer.
+		return s.isStalled && lost >= wait
+	}
+	return s.isStalled && !s.asksNothing(keep.Listens) && s.waited(lost) >= t.OutcomeWait
 }
 
 // asksNothing is isAtRest, and no request waits to be sent.
