@@ -1,8 +1,10 @@
 package frontport
 
 import (
+	"bytes"
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"sync/atomic"
 	"time"
@@ -19,6 +21,8 @@ type SessionTLS struct{ ToClients, ToServers func() (*tls.Config, error) }
 type certificates struct {
 	serving, certified, anonymous atomic.Pointer[tls.Config]
 
+	// validity is that of the certificate in serving.
+	validity atomic.Pointer[validity]
 	// wasAccepted and wasRejected say what clients have made of the present certificate since it has expired.
 	wasAccepted, wasRejected atomic.Bool
 
@@ -28,10 +32,33 @@ type certificates struct {
 
 func (c *certificates) toClient() *tls.Config { return c.serving.Load() }
 
-// hasExpired reports whether that is so of the certificate that clients are shown.
+// validity is the time in which a client that verifies a certificate can accept it.
+type validity struct{ from, until time.Time }
+
+// validityOf takes the issuer into account, if the chain has it. An expired certificate further up is often only one
+// of two ways to a root.
+func validityOf(chain *tls.Certificate) *validity {
+	v := &validity{from: chain.Leaf.NotBefore, until: chain.Leaf.NotAfter}
+	if len(chain.Certificate) < 2 {
+		return v
+	}
+	issuer, err := x509.ParseCertificate(chain.Certificate[1])
+	if err != nil || !bytes.Equal(issuer.RawSubject, chain.Leaf.RawIssuer) {
+		return v
+	}
+	if issuer.NotBefore.After(v.from) {
+		v.from = issuer.NotBefore
+	}
+	if issuer.NotAfter.Before(v.until) {
+		v.until = issuer.NotAfter
+	}
+	return v
+}
+
+// hasExpired reports whether the certificate that clients are shown has expired, or is not yet valid.
 func (c *certificates) hasExpired() bool {
-	config := c.toClient()
-	return config != nil && time.Now().After(config.Certificates[0].Leaf.NotAfter)
+	v, now := c.validity.Load(), time.Now()
+	return v != nil && (now.Before(v.from) || now.After(v.until))
 }
 
 // failsClients reports whether all handshakes since the expiry have failed. That takes at least one.
@@ -77,6 +104,7 @@ func (c *certificates) renew(o *Options) {
 	serving, servingErr := files.ToClients()
 	dialing, dialingErr := files.ToServers()
 	if c.serving.Swap(serving) != serving {
+		c.validity.Store(validityOf(&serving.Certificates[0]))
 		c.wasAccepted.Store(false)
 		c.wasRejected.Store(false)
 	}

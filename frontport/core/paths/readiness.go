@@ -40,7 +40,7 @@ func (t *Table) Obstacle(c Conditions, timeouts *core.Timeouts, now time.Duratio
 	case t.scene.Primary == "":
 		return "no sentinel has named a primary", c.NoPrimary
 	case c.HasExpired && (c.FailsClients || last.IsRejected || c.IsForAccepting):
-		return "the front port's certificate has expired", ""
+		return "the front port's certificate has expired or is not yet valid", ""
 	case c.IsFull && c.IsForAccepting:
 		return "the front port has reached its --maxclients", ""
 	}
