@@ -31,7 +31,7 @@ func (e *exit) isOver() bool {
 		return s.client.HasFailed() || s.requests.ended && hasSentAll
 	}
 	// A server that is holding requests back drops them if their stream is closed.
-	isOwedNothing := s.frames.Progress.Taken == s.requests.sent || s.finalWait >= giveUpMin
+	isOwedNothing := s.frames.Progress.Taken == s.requests.sent || s.finalWait >= s.pool.Timeouts.GiveUp
 	return s.client.HasFailed() && s.requests.ended && hasSentAll && isOwedNothing
 }
 

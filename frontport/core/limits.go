@@ -75,7 +75,7 @@ const (
 	retryMax = 250 * time.Millisecond
 	// outageMin is the silence from which the path to a server has an outage. By then TCP has repeated a packet twice.
 	outageMin = time.Second
-	// giveUpMin is how long a client must have waited for a reply before its leaving counts as giving up.
+	// giveUpMin is Timeouts.GiveUp, unless the operator has chosen a longer linger time.
 	giveUpMin = 150 * time.Millisecond
 	// failoverAllowance is how long the sentinels may take to replace a primary that they have found down.
 	failoverAllowance = 3 * time.Second

@@ -275,7 +275,7 @@ func TestClientThatHasSentAndClosedOutlastsItsLink(t *testing.T) {
 		"it has given up":                    {silence: outageMin / 2, waited: giveUpMin},
 		"shared, and a few packets are lost": {silence: outageMin / 2, oldestWait: giveUpMin, isServed: true},
 		"shared, in an outage":               {silence: outageMin, oldestWait: giveUpMin},
-		"a long option":                      {silence: linger, oldestWait: giveUpMin, option: 2 * linger, isServed: true},
+		"a long option":                      {silence: linger, waited: giveUpMin, oldestWait: giveUpMin, option: 2 * linger, isServed: true},
 		"a short option":                     {silence: outageMin / 2, option: time.Millisecond},
 	} {
 		r := liveRig(t, progressFrame(keep.Idle))

@@ -30,7 +30,7 @@ func (t *Timeouts) EndsRelay(f RelayedFlow, c RelayedClient) bool {
 			lost = 0
 		}
 		if waited, hasLeft := c.HasLeft(); hasLeft {
-			return waited >= giveUpMin || lost >= t.Linger
+			return waited >= t.GiveUp || lost >= t.Linger
 		}
 	}
 	return (f.Outage >= t.Wait || f.Unserved >= max(t.Wait, t.BusyFailover)) && !c.WaitsOutOutages()

@@ -14,7 +14,7 @@ func (c relayedClient) HasLeft() (time.Duration, bool) { return c.waited, c.hasL
 func (c relayedClient) WaitsOutOutages() bool          { return c.waits }
 
 func TestWhenARelayedClientIsClosed(t *testing.T) {
-	limits := Timeouts{Wait: 5 * time.Second, Linger: 3 * time.Second, BusyFailover: 8 * time.Second}
+	limits := Timeouts{Wait: 5 * time.Second, Linger: 3 * time.Second, BusyFailover: 8 * time.Second, GiveUp: giveUpMin}
 	gaveUp, sentAndClosed := relayedClient{waited: giveUpMin, hasLeft: true}, relayedClient{hasLeft: true}
 	for name, c := range map[string]struct {
 		flow   RelayedFlow

@@ -122,10 +122,11 @@ func (s *Session) clientHasLeft() bool {
 
 // hasGivenUp reports whether the client has left after waiting for a reply, even if its end is yet to be read.
 func (s *Session) hasGivenUp() bool {
+	least := s.pool.Timeouts.GiveUp
 	if s.requests.ended {
-		return s.finalWait >= giveUpMin
+		return s.finalWait >= least
 	}
-	return s.readAt != 0 && !s.paused && s.pool.Now-s.readAt >= giveUpMin && s.client.HasHungUp()
+	return s.readAt != 0 && !s.paused && s.pool.Now-s.readAt >= least && s.client.HasHungUp()
 }
 
 // wantsInput reports whether to read from the client. Not reading applies backpressure, as a busy server would.

@@ -43,8 +43,9 @@ func (s *Session) isLate() bool {
 	if !s.requests.ended {
 		oldestWait = s.waited(silence)
 	}
-	if oldestWait >= giveUpMin {
-		linger = s.pool.Timeouts.SharedLinger
+	// A connection that many callers share keeps sending until its oldest request times out.
+	if oldestWait >= s.pool.Timeouts.GiveUp {
+		linger = min(linger, outageMin)
 	}
 	return s.hasGivenUp() || silence >= linger && s.clientHasLeft()
 }

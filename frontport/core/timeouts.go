@@ -23,10 +23,10 @@ type Timeouts struct {
 	Link time.Duration
 	// Forgotten is Link for a connection without pings. Giving that up closes its client, so it gets longer.
 	Forgotten time.Duration
-	// Linger is the silence from which the undelivered requests of a client that has sent and closed are dropped.
-	// SharedLinger replaces it if an earlier request had waited by then: a connection that many callers share keeps
-	// sending until its oldest request times out.
-	Linger, SharedLinger time.Duration
+	// GiveUp is how long a client must have waited for a reply before its leaving counts as giving up.
+	GiveUp time.Duration
+	// Linger is the silence from which the undelivered requests of any other client that has left are dropped.
+	Linger time.Duration
 	// HandOverWait is the silence of a former primary after which no session waits for a hand-over. 0 means never.
 	HandOverWait time.Duration
 
@@ -62,16 +62,19 @@ func (f Fleet) Timeouts(wait time.Duration, isSet bool) Timeouts {
 	// Most of the wait is left for a client that connects just as a link dies.
 	t.Link = max(min(link, t.Wait/3), timers.SilenceMin)
 	t.Forgotten = max(link, 2*t.Link, outageMin)
-	t.Linger, t.SharedLinger = t.Forgotten, outageMin
+	t.GiveUp, t.Linger = giveUpMin, t.Forgotten
 	if f.RecoverWithin != 0 {
 		t.Retry, t.HandOverWait = min(max(f.Crash()/4, DialPause), retryMax), t.Link
 	}
 	return t
 }
 
-// SetLinger applies the operator's choice, unless that is 0.
+// SetLinger applies the operator's choice, unless that is 0. It holds for every client that has left, since one that
+// closes a while after its last request need not have waited for the reply.
 func (t *Timeouts) SetLinger(d time.Duration) {
-	t.Linger, t.SharedLinger = cmp.Or(d, t.Linger), cmp.Or(d, t.SharedLinger)
+	if d != 0 {
+		t.GiveUp, t.Linger = max(d, giveUpMin), d
+	}
 }
 
 // IsQuit reports whether b is a QUIT alone. Some libraries send one as they give up, so it is not their last request.

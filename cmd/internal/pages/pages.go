@@ -135,8 +135,8 @@ func frontOptions() manual.Section {
 		option("--wait-out-outages", "<who>", "Which clients keep waiting beyond that time while the front port has no "+
 			"way to a primary: local, all or none (local). The others are closed, so that they can try another front "+
 			"port. "+FrontWaiters+" sets the default."),
-		option("--linger-milliseconds", "<ms>", "How long an outage may last before the requests of a client that has sent "+
-			"and closed are dropped. By default it follows from the sentinels' settings."),
+		option("--linger-milliseconds", "<ms>", "Deliver the requests of every client that has left through an outage "+
+			"of up to this length, even if they then run late."),
 		option("--prefer-learned", "", "At a start, ask the learned sentinels at once, and stay with their fleet even if "+
 			"--sentinels leads to another."),
 		option("--maxclients", "<n>", "Maximum number of clients, waiting ones included (10000)."),
