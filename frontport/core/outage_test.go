@@ -34,7 +34,7 @@ var remoteClient = netip.MustParseAddrPort("192.0.2.1:1")
 
 func TestHowLongASessionWaits(t *testing.T) {
 	const wait, option = 45 * time.Second, 7 * time.Second
-	congestion := Fleet{}.Timeouts(option, true).Forgotten
+	later := option + Fleet{}.Timeouts(option, true).Forgotten
 	for name, c := range map[string]struct {
 		flags             keep.Flags
 		before, meanwhile string
@@ -50,8 +50,8 @@ func TestHowLongASessionWaits(t *testing.T) {
 		"subscriber that sends":     {flags: keep.Listens, meanwhile: "a", stalled: outageMax, detached: outageMax},
 		"has not run":               {flags: keep.Idle, meanwhile: "a", stalled: outageMax, detached: wait},
 		"cache":                     {flags: keep.Idle | keep.Caches, stalled: wait, detached: wait},
-		"may have run, option set":  {flags: keep.Idle, before: "a", isSet: true, stalled: congestion + option, detached: option},
-		"cache, option set":         {flags: keep.Idle | keep.Caches, isSet: true, stalled: congestion + option, detached: option},
+		"may have run, option set":  {flags: keep.Idle, before: "a", isSet: true, stalled: later, detached: option},
+		"cache, option set":         {flags: keep.Idle | keep.Caches, isSet: true, stalled: later, detached: option},
 
 		"remote, idle":         {flags: keep.Idle, isRemote: true},
 		"remote, may have run": {flags: keep.Idle, before: "a", isRemote: true, stalled: wait, detached: wait},
@@ -275,8 +275,10 @@ func TestClientThatHasSentAndClosedOutlastsItsLink(t *testing.T) {
 		"it has given up":                    {silence: outageMin / 2, waited: giveUpMin},
 		"shared, and a few packets are lost": {silence: outageMin / 2, oldestWait: giveUpMin, isServed: true},
 		"shared, in an outage":               {silence: outageMin, oldestWait: giveUpMin},
-		"a long option":                      {silence: linger, waited: giveUpMin, oldestWait: giveUpMin, option: 2 * linger, isServed: true},
-		"a short option":                     {silence: outageMin / 2, option: time.Millisecond},
+		"a long option": {
+			silence: linger, waited: giveUpMin, oldestWait: giveUpMin, option: 2 * linger, isServed: true,
+		},
+		"a short option": {silence: outageMin / 2, option: time.Millisecond},
 	} {
 		r := liveRig(t, progressFrame(keep.Idle))
 		r.Timeouts.Linger = linger
