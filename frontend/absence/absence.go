@@ -11,9 +11,10 @@ type Stake uint8
 
 // The stakes, from the least.
 const (
-	Idle    Stake = iota // Only the connection.
-	Waiting              // A blocked command, a transaction or subscriptions.
-	Owed                 // Replies or messages that may not have arrived.
+	Idle          Stake = iota // Only the connection.
+	Waiting                    // A blocked command, a transaction or subscriptions.
+	Owed                       // Replies or messages that may not have arrived.
+	Unrecoverable              // The same, but it has no receipts to recover them from.
 )
 
 // Session is an absent session.
@@ -46,8 +47,10 @@ type Seats struct {
 	Arrivals int
 }
 
-// Victims returns the sessions to close, which are those with the least to lose. It reorders absent.
+// Victims returns the sessions to close, which are those with the least to lose. It overwrites absent. A place is not
+// worth a job that is on its way, so an Unrecoverable session stays on top of the limit, within the bound of Counted.
 func (s Seats) Victims(absent []Session) []Session {
+	absent = slices.DeleteFunc(absent, func(a Session) bool { return a.Stake == Unrecoverable })
 	surplus := min(s.Taken-s.Max, s.Arrivals, len(absent))
 	if surplus <= 0 {
 		return nil

@@ -27,7 +27,7 @@ func TestAbsentSessionsAtMostDoubleTheClients(t *testing.T) {
 func TestSeats(t *testing.T) {
 	absent := []Session{
 		{ID: 1, Stake: Owed, IdleFor: time.Hour}, {ID: 2, Stake: Waiting, IdleFor: time.Hour},
-		{ID: 3, IdleFor: time.Second}, {ID: 4, IdleFor: time.Minute},
+		{ID: 3, IdleFor: time.Second}, {ID: 4, IdleFor: time.Minute}, {ID: 5, Stake: Unrecoverable, IdleFor: time.Hour},
 	}
 	for name, c := range map[string]struct {
 		seats Seats

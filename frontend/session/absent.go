@@ -174,10 +174,14 @@ func (c *Client) mayTimeOut() bool {
 	return !c.IsCutOff()
 }
 
-// stake ranks an absent client. A reply that has left for the link just before the absence shows only in IdleFor.
+// stake ranks an absent client. A reply that has left for the link just before the absence shows only in its time.
 func (c *Client) stake() absence.Stake {
+	isOwed := c.Executing || c.ActiveMs > c.absent.activeMs || c.W.Len() > 0 || c.Link.Unsent() != (resp.Unsent{})
+	wasJustActive := c.absent.sinceMs.MsSince(c.absent.activeMs) < absence.InFlightMax.Milliseconds()
 	switch {
-	case c.Executing, c.ActiveMs > c.absent.activeMs, c.W.Len() > 0, c.Link.Unsent() != (resp.Unsent{}):
+	case (isOwed || wasJustActive) && !c.CrashProtected():
+		return absence.Unrecoverable
+	case isOwed:
 		return absence.Owed
 	case c.Block != nil, c.Multi != nil, c.Subs.Count() > 0:
 		return absence.Waiting

@@ -134,6 +134,29 @@ func TestAbsentSessionWithLeastToLoseGivesUpItsPlace(t *testing.T) {
 	says(t, ask(n.dial(), "PING\r\n"), session.ErrMaxClients)
 }
 
+func TestAbsentSessionThatCannotRecoverKeepsAJobThatIsOnItsWay(t *testing.T) {
+	for rest, evicted := range map[time.Duration]string{0: "0", 2 * absence.InFlightMax: "1"} {
+		n, worker := newNode(t), &kept{t: t}
+		n.Config.MinSyncReplicas = 0
+		says(t, worker.greet(n.serve(), keep.New, keep.Terms{}), keep.OK)
+		d := n.direct()
+		d.do("RPUSH", "q", "job")
+		worker.send("LPOP q").gets("$3 job") // The server cannot know that it has arrived.
+		d.do("PING")
+		n.batch(func() { n.Config.Maxclients = int64(n.Engine.Front.Clients.Len()) })
+		n.pass(rest)
+		worker.expectPings(time.Millisecond)
+		n.await("the worker is absent", func() bool { // No virtual time may pass meanwhile.
+			n.Engine.Front.ReviewAbsence()
+			return n.Engine.Front.AbsentClients() == 1
+		})
+		says(t, n.direct().do("PING"), "+PONG")
+		n.pass(2 * absence.Grace)
+		n.batch(n.Engine.Front.ReviewAbsence)
+		d.sees("evicted_absent_clients:" + evicted)
+	}
+}
+
 func TestAbsentSubscribersCostNoKeyAndNoWrite(t *testing.T) {
 	for _, policy := range []string{"allkeys-lru", "noeviction"} {
 		for _, messageBytes := range []int{10_000, 500_000} { // The long one is shared, and not copied.
