@@ -135,8 +135,9 @@ func frontOptions() manual.Section {
 		option("--wait-out-outages", "<who>", "Which clients keep waiting beyond that time while the front port has no "+
 			"way to a primary: local, all or none (local). The others are closed, so that they can try another front "+
 			"port. "+FrontWaiters+" sets the default."),
-		option("--linger-milliseconds", "<ms>", "Deliver the requests of every client that has left through an outage "+
-			"of up to this length, even if they then run late."),
+		option("--linger-milliseconds", "<ms>", "Deliver the requests of every client that has left, even late, until "+
+			"the connection to the primary has been silent for this long. TCP can stay silent for over twice as long as an "+
+			"outage lasts. A short time drops more requests than the default."),
 		option("--prefer-learned", "", "At a start, ask the learned sentinels at once, and stay with their fleet even if "+
 			"--sentinels leads to another."),
 		option("--maxclients", "<n>", "Maximum number of clients, waiting ones included (10000)."),
