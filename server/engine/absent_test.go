@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"valkey/frontend/absence"
 	"valkey/server/commands/families"
 	"valkey/server/engine/enginetest"
 )
@@ -55,7 +56,7 @@ func TestAbsentClientsLeaveTheReserveFree(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
 	withLinks(s, "far")
 	s.Do("CONFIG", "SET", "maxclients", "3", "maxclients-reserved", "1", "priority-subnets", "192.0.2.0/24")
-	s.Sleep(time.Second)
+	s.Sleep(absence.InFlightMax)
 	cutOff(s, "far")
 	if !s.Engine.Front.HasRoom(false, 0) {
 		t.Fatal("an absent client keeps another out")
