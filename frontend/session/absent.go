@@ -174,7 +174,7 @@ func (c *Client) mayTimeOut() bool {
 	return !c.IsCutOff()
 }
 
-// stake ranks an absent client. A reply that has left for the link just before the absence shows only in its time.
+// stake ranks an absent client. A reply that has left for the link just before the absence shows only in ActiveMs.
 func (c *Client) stake() absence.Stake {
 	isOwed := c.Executing || c.ActiveMs > c.absent.activeMs || c.W.Len() > 0 || c.Link.Unsent() != (resp.Unsent{})
 	wasJustActive := c.absent.sinceMs.MsSince(c.absent.activeMs) < absence.InFlightMax.Milliseconds()

@@ -285,7 +285,9 @@ func TestClientThatHasSentAndClosedOutlastsItsLink(t *testing.T) {
 		r.Timeouts.SetLinger(c.option)
 		first := r.link
 		r.request("a")
-		r.session.requests.ended, r.session.finalWait, r.session.oldestWait = true, c.waited, c.oldestWait
+		r.session.requests.ended = true
+		r.session.finalWait = c.waited
+		r.session.oldestWait = c.oldestWait
 		r.session.Serve(false)
 		r.links.flush()
 		r.Now += c.silence

@@ -60,8 +60,8 @@ func (t *Tracker) hasLateAnswer() bool {
 	})
 }
 
-// askSeedsAgain begins the start anew. The seeds may have failed only because this machine had no network yet, and a
-// learned address would then answer before a name is looked up.
+// askSeedsAgain discards the seeds' failures, and waits for them once more. They may have failed only because this
+// machine had no network yet. A learned address would then answer before a name is looked up.
 func (t *Tracker) askSeedsAgain(now time.Duration) {
 	t.group = group{seeds: t.group.seeds, beganAt: now}
 	t.usesMemory, t.hasAskedAgain = false, true
