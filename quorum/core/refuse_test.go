@@ -98,6 +98,21 @@ func TestOnlyMembersSpeak(t *testing.T) {
 	}
 }
 
+// A peer's announcements come over two streams, so the last to arrive may be one from before it founded the group.
+func TestFounderIsKnownDespiteAnOldAnnouncement(t *testing.T) {
+	for from, refusals := range map[string]int{"b": 0, "c": 1} {
+		meta := stateOf(t).Meta
+		meta.Founder, meta.IsFounder = "b", false
+		d := newDesk(t, wire.State{Meta: meta})
+		d.hear(from, wire.Announcement{ID: from, Addr: from})
+		m := &pb.Message{Type: pb.MsgPreVote.Enum(), From: new(idB), To: new(idA), Term: new(uint64(2))}
+		d.step(Received{From: from, Message: wire.Message{Group: 5, Raft: m}})
+		if d.events(EventRefused) != refusals {
+			t.Errorf("from %s: %v", from, d.got.Events)
+		}
+	}
+}
+
 // An announcement also lists sentinels that its sender can merely hear, and that are not members. Being listed gives
 // such a sentinel no right to remove a member.
 func TestStrangerRemovesNobody(t *testing.T) {

@@ -136,8 +136,12 @@ func (t *Table) Owns(id string, raft uint64) bool {
 	if m := r.Member(raft); m != nil {
 		return m.ID == id
 	}
+	// The founder's last announcement may predate the group: a peer's two streams can overtake each other.
+	if r == nil && id == t.Self.Founder {
+		return wire.IsIdentity(raft)
+	}
 	return wire.IsIdentity(raft) && slices.ContainsFunc(t.Live, func(p *Peer) bool {
-		credible := t.InGroup(p) && (p.Said.Formed || p.ID == t.Self.Founder) && (r == nil || r.Is(p.Said.Raft, p.ID))
+		credible := t.InGroup(p) && p.Said.Formed && (r == nil || r.Is(p.Said.Raft, p.ID))
 		n, _ := p.Said.Neighbor(id)
 		return credible && (n.Raft == raft || p.ID == id && p.Said.Raft == raft)
 	})
