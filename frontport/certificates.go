@@ -1,15 +1,15 @@
 package frontport
 
 import (
-	"bytes"
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
+
+	"valkey/frontend/certs"
 )
 
 // SessionTLS supplies the TLS configurations of kept sessions (those that survive a failover), whose TLS ends at the
@@ -39,11 +39,8 @@ type validity struct{ from, until time.Time }
 // of two ways to a root.
 func validityOf(chain *tls.Certificate) *validity {
 	v := &validity{from: chain.Leaf.NotBefore, until: chain.Leaf.NotAfter}
-	if len(chain.Certificate) < 2 {
-		return v
-	}
-	issuer, err := x509.ParseCertificate(chain.Certificate[1])
-	if err != nil || !bytes.Equal(issuer.RawSubject, chain.Leaf.RawIssuer) {
+	issuer := certs.Issuer(*chain)
+	if issuer == nil {
 		return v
 	}
 	if issuer.NotBefore.After(v.from) {

@@ -22,7 +22,8 @@ func chainOf(t *testing.T, middles []time.Duration) tls.Certificate {
 	var chain tls.Certificate
 	for i, middle := range middles {
 		from := time.Now().Add(middle - 12*time.Hour)
-		template := &x509.Certificate{Subject: named(i), NotBefore: from, NotAfter: from.Add(24 * time.Hour)}
+		template := &x509.Certificate{Subject: named(i), NotBefore: from, NotAfter: from.Add(24 * time.Hour),
+			IsCA: i > 0, BasicConstraintsValid: true}
 		der, err := x509.CreateCertificate(rand.Reader, template, &x509.Certificate{Subject: named(i + 1)}, public, private)
 		if err != nil {
 			t.Fatal(err)

@@ -32,6 +32,14 @@ func (l *Loaded) Expiry(now time.Time) (e outlook.Expiry) {
 	return e
 }
 
+// Issuer returns the certificate in pair's own chain that has signed pair, or nil.
+func Issuer(pair tls.Certificate) *x509.Certificate {
+	if chain := chainOf(pair, nil); len(chain) > 1 {
+		return chain[1]
+	}
+	return nil
+}
+
 // chainOf returns the certificate of pair and its issuers, up to a trusted one. If an issuer has several certificates
 // because it was renewed, the one that expires last is used.
 func chainOf(pair tls.Certificate, authorities []certificate) []*x509.Certificate {
