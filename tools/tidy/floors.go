@@ -169,7 +169,7 @@ var rooms = []room{
 	{path: "protocol/checkin", floor: 1, may: []string{}, pure: true},
 	{path: "sentinel/frontports", floor: 2, may: []string{"protocol/checkin", "sentinel/warning"}, pure: true},
 	{path: "frontport", floor: 6, may: []string{
-		"protocol/checkin", "internal/vfs", "frontport/core/discovery", "frontport/core/paths",
+		"protocol/checkin", "internal/vfs", "frontport/core/discovery", "frontport/core/paths", "frontend/certs",
 		"frontport/core", "sentinel/link", "frontend/resp", "frontend/web", "internal/names", "internal/sockets",
 	}},
 	{path: "frontport/reload", floor: 7, may: []string{"frontport"}},
