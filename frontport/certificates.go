@@ -35,11 +35,16 @@ func (c *certificates) toClient() *tls.Config { return c.serving.Load() }
 // validity is the time in which a client that verifies a certificate can accept it.
 type validity struct{ from, until time.Time }
 
-// validityOf takes the issuer into account, if the chain has it. An expired certificate further up is often only one
-// of two ways to a root.
-func validityOf(chain *tls.Certificate) *validity {
+// validityOf follows the certificate in serving up to the front port's own authorities. Without such a path it takes
+// only the issuer into account: an expired certificate further up is often only one of two ways to a root.
+func validityOf(serving *tls.Config) *validity {
+	chain := serving.Certificates[0]
 	v := &validity{from: chain.Leaf.NotBefore, until: chain.Leaf.NotAfter}
-	issuer := certs.Issuer(*chain)
+	if until, isTrusted := certs.TrustedUntil(chain, serving.ClientCAs); isTrusted {
+		v.until = until
+		return v
+	}
+	issuer := certs.Issuer(chain)
 	if issuer == nil {
 		return v
 	}
@@ -101,7 +106,7 @@ func (c *certificates) renew(o *Options) {
 	serving, servingErr := files.ToClients()
 	dialing, dialingErr := files.ToServers()
 	if c.serving.Swap(serving) != serving {
-		c.validity.Store(validityOf(&serving.Certificates[0]))
+		c.validity.Store(validityOf(serving))
 		c.wasAccepted.Store(false)
 		c.wasRejected.Store(false)
 	}

@@ -7,6 +7,7 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -49,12 +50,50 @@ func TestCertificateIsValidOnlyWithinItsOwnTimeAndItsIssuers(t *testing.T) {
 		"the issuer is not yet valid": {middles: []time.Duration{present, future}},
 		"an old cross-signature":      {middles: []time.Duration{present, present, past}, isValid: true},
 	} {
-		config := &tls.Config{Certificates: []tls.Certificate{chainOf(t, c.middles)}, MinVersion: tls.VersionTLS12}
-		load := func() (*tls.Config, error) { return config, nil }
-		var shown certificates
-		shown.renew(&Options{Access: Access{SessionTLS: &SessionTLS{ToClients: load, ToServers: load}}})
-		if shown.hasExpired() == c.isValid {
+		if show(chainOf(t, c.middles), x509.NewCertPool()).hasExpired() == c.isValid {
 			t.Errorf("%s: counts as valid: %v", name, !c.isValid)
 		}
 	}
+}
+
+func TestCertificateExpiresWithItsLastPathToAnAuthority(t *testing.T) {
+	const soon, present = -11 * time.Hour, 0
+	for name, c := range map[string]struct {
+		middles []time.Duration
+		// sent is how many of the certificates are in --cert. The others are in --cacert.
+		sent    int
+		isValid bool
+	}{
+		"the root expires":                {middles: []time.Duration{present, soon}, sent: 1},
+		"the root above an issuer does":   {middles: []time.Duration{present, present, soon}, sent: 2},
+		"an authority above the last one": {middles: []time.Duration{present, present, soon}, sent: 1, isValid: true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			chain, authorities := chainOf(t, c.middles), x509.NewCertPool()
+			for _, der := range chain.Certificate[c.sent:] {
+				authority, err := x509.ParseCertificate(der)
+				if err != nil {
+					t.Fatal(err)
+				}
+				authorities.AddCert(authority)
+			}
+			chain.Certificate = chain.Certificate[:c.sent]
+			shown := show(chain, authorities)
+			if shown.hasExpired() {
+				t.Errorf("%s: it has expired from the start", name)
+			}
+			time.Sleep(2 * time.Hour)
+			if shown.hasExpired() == c.isValid {
+				t.Errorf("%s: counts as valid: %v", name, !c.isValid)
+			}
+		})
+	}
+}
+
+func show(chain tls.Certificate, authorities *x509.CertPool) *certificates {
+	config := &tls.Config{Certificates: []tls.Certificate{chain}, ClientCAs: authorities, MinVersion: tls.VersionTLS12}
+	load := func() (*tls.Config, error) { return config, nil }
+	var shown certificates
+	shown.renew(&Options{Access: Access{SessionTLS: &SessionTLS{ToClients: load, ToServers: load}}})
+	return &shown
 }

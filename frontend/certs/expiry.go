@@ -40,18 +40,43 @@ func Issuer(pair tls.Certificate) *x509.Certificate {
 	return nil
 }
 
-// chainOf returns the certificate of pair and its issuers, up to a trusted one. If an issuer has several certificates
-// because it was renewed, the one that expires last is used.
-func chainOf(pair tls.Certificate, authorities []certificate) []*x509.Certificate {
-	var trusted, sent []*x509.Certificate
-	for _, a := range authorities {
-		trusted = append(trusted, a.Certificate)
+// TrustedUntil returns when the last of pair's paths to one of roots expires. isTrusted is false if it has none now.
+func TrustedUntil(pair tls.Certificate, roots *x509.CertPool) (until time.Time, isTrusted bool) {
+	o := x509.VerifyOptions{
+		Roots: roots, Intermediates: x509.NewCertPool(), KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny},
 	}
+	for _, c := range sentWith(pair) {
+		o.Intermediates.AddCert(c)
+	}
+	paths, err := pair.Leaf.Verify(o)
+	for _, path := range paths {
+		if end := slices.MinFunc(path, byExpiry).NotAfter; end.After(until) {
+			until = end
+		}
+	}
+	return until, err == nil
+}
+
+func byExpiry(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }
+
+// sentWith returns the certificates that follow pair's own in its chain.
+func sentWith(pair tls.Certificate) (sent []*x509.Certificate) {
 	for _, der := range pair.Certificate[1:] {
 		if c, err := x509.ParseCertificate(der); err == nil {
 			sent = append(sent, c)
 		}
 	}
+	return sent
+}
+
+// chainOf returns the certificate of pair and its issuers, up to a trusted one. If an issuer has several certificates
+// because it was renewed, the one that expires last is used.
+func chainOf(pair tls.Certificate, authorities []certificate) []*x509.Certificate {
+	var trusted []*x509.Certificate
+	for _, a := range authorities {
+		trusted = append(trusted, a.Certificate)
+	}
+	sent := sentWith(pair)
 	chain := []*x509.Certificate{pair.Leaf}
 	for last := pair.Leaf; !slices.ContainsFunc(trusted, last.Equal); {
 		issuers := slices.DeleteFunc(slices.Concat(trusted, sent), func(c *x509.Certificate) bool {
@@ -60,7 +85,7 @@ func chainOf(pair tls.Certificate, authorities []certificate) []*x509.Certificat
 		if len(issuers) == 0 {
 			break
 		}
-		last = slices.MaxFunc(issuers, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
+		last = slices.MaxFunc(issuers, byExpiry)
 		chain = append(chain, last)
 	}
 	return chain
