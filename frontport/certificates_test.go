@@ -82,7 +82,7 @@ func TestCertificateExpiresWithItsLastPathToAnAuthority(t *testing.T) {
 			if shown.hasExpired() {
 				t.Errorf("%s: it has expired from the start", name)
 			}
-			time.Sleep(2 * time.Hour)
+			<-time.After(2 * time.Hour)
 			if shown.hasExpired() == c.isValid {
 				t.Errorf("%s: counts as valid: %v", name, !c.isValid)
 			}
