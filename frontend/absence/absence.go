@@ -12,9 +12,9 @@ type Stake uint8
 // The stakes, from the least.
 const (
 	Idle          Stake = iota // Only the connection.
-	Waiting                    // A blocked command, a transaction or subscriptions.
-	Owed                       // Replies or messages that may not have arrived.
-	Unrecoverable              // The same, but it has no receipts to recover them from.
+	Waiting                    // A blocked command or a transaction.
+	Owed                       // Replies that may not have arrived.
+	Unrecoverable              // Such replies without receipts to recover them from, or a subscriber's messages.
 )
 
 // Session is an absent session.
@@ -22,8 +22,9 @@ type Session struct {
 	ID    uint64
 	Stake Stake
 	// IdleFor is the time since its last request or reply.
-	IdleFor time.Duration
-	Holds   Pile
+	IdleFor   time.Duration
+	AbsentFor time.Duration
+	Holds     Pile
 }
 
 // Pile is the memory that sessions hold beyond that of idle connections, apart from their input.
@@ -48,17 +49,26 @@ type Seats struct {
 }
 
 // Victims returns the sessions to close, which are those with the least to lose. It overwrites absent. A place is not
-// worth a job that is on its way, so an Unrecoverable session stays on top of the limit, within the bound of Counted.
+// worth a job or a message, so Unrecoverable sessions stay on top of the limit. Beyond Max absent sessions, Counted
+// would keep clients out. That takes several losses, and the sessions of the earliest go.
 func (s Seats) Victims(absent []Session) []Session {
+	if excess := len(absent) - s.Max; excess > 0 && s.Arrivals > 0 {
+		slices.SortFunc(absent, func(a, b Session) int {
+			return cmp.Or(cmp.Compare(b.AbsentFor, a.AbsentFor), byLeastToLose(a, b))
+		})
+		return absent[:excess]
+	}
 	absent = slices.DeleteFunc(absent, func(a Session) bool { return a.Stake == Unrecoverable })
 	surplus := min(s.Taken-s.Max, s.Arrivals, len(absent))
 	if surplus <= 0 {
 		return nil
 	}
-	slices.SortFunc(absent, func(a, b Session) int {
-		return cmp.Or(cmp.Compare(a.Stake, b.Stake), cmp.Compare(b.IdleFor, a.IdleFor), cmp.Compare(a.ID, b.ID))
-	})
+	slices.SortFunc(absent, byLeastToLose)
 	return absent[:surplus]
+}
+
+func byLeastToLose(a, b Session) int {
+	return cmp.Or(cmp.Compare(a.Stake, b.Stake), cmp.Compare(b.IdleFor, a.IdleFor), cmp.Compare(a.ID, b.ID))
 }
 
 // Memory is the state of maxmemory.

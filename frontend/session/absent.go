@@ -119,7 +119,7 @@ func (f *Front) LimitAbsentMemory(countedBytes int) {
 		return
 	}
 	for _, s := range m.Victims(f.absentSessions()) {
-		f.evictAbsentForMemory(f.Clients.ByID(s.ID), "maxmemory")
+		f.evictAbsent(f.Clients.ByID(s.ID), "maxmemory")
 	}
 }
 
@@ -155,11 +155,13 @@ func (a *absentees) add(c *Client, n int) {
 
 // absentSessions describes the absent clients that are not closed yet.
 func (f *Front) absentSessions() []absence.Session {
+	since := func(ms clock.Instant) time.Duration { return time.Duration(f.Now().MsSince(ms)) * time.Millisecond }
 	all := make([]absence.Session, 0, f.absentees.count)
 	for c := range f.Clients.All {
 		if a := c.absent; a != nil && !c.CloseASAP {
-			idle := time.Duration(f.Now().MsSince(a.activeMs)) * time.Millisecond
-			all = append(all, absence.Session{ID: c.ID, Stake: c.stake(), IdleFor: idle, Holds: a.memory.pile})
+			all = append(all, absence.Session{
+				ID: c.ID, Stake: c.stake(), IdleFor: since(a.activeMs), AbsentFor: since(a.sinceMs), Holds: a.memory.pile,
+			})
 		}
 	}
 	return all
@@ -179,25 +181,18 @@ func (c *Client) stake() absence.Stake {
 	isOwed := c.Executing || c.ActiveMs > c.absent.activeMs || c.W.Len() > 0 || c.Link.Unsent() != (resp.Unsent{})
 	wasJustActive := c.absent.sinceMs.MsSince(c.absent.activeMs) < absence.InFlightMax.Milliseconds()
 	switch {
-	case (isOwed || wasJustActive) && !c.CrashProtected():
+	case c.Subs.Count() > 0, (isOwed || wasJustActive) && !c.CrashProtected():
 		return absence.Unrecoverable
 	case isOwed:
 		return absence.Owed
-	case c.Block != nil, c.Multi != nil, c.Subs.Count() > 0:
+	case c.Block != nil, c.Multi != nil:
 		return absence.Waiting
 	}
 	return absence.Idle
 }
 
-// evictAbsentForMemory is evictAbsent, but ends a subscriber for good. Its recovery would bring its messages back.
-func (f *Front) evictAbsentForMemory(c *Client, limit string) {
-	f.evictAbsent(c, limit)
-	if c.Subs.Count() > 0 && c.CrashProtected() {
-		c.Kept.Protection.End()
-	}
-}
-
-// evictAbsent closes an absent client for the sake of the directive named limit.
+// evictAbsent closes an absent client for the sake of the directive named limit. It ends a subscriber for good, since
+// each one that recovers gets a copy of all the messages that it has missed.
 func (f *Front) evictAbsent(c *Client, limit string) {
 	if !f.absentees.hasWarned {
 		f.absentees.hasWarned = true
@@ -206,6 +201,9 @@ func (f *Front) evictAbsent(c *Client, limit string) {
 	}
 	f.Stats.EvictedAbsent++
 	f.forsake(c)
+	if c.Subs.Count() > 0 && c.CrashProtected() {
+		c.Kept.Protection.End()
+	}
 }
 
 // forsake closes an absent client so that its front port, if it returns, can recover the session.

@@ -282,7 +282,7 @@ func (f *Front) EvictClients() {
 	// The absent come second, since a client that exceeds the limit without them must not take them along.
 	for _, c := range q {
 		if c.absent != nil && f.memory.mustShrinkAbsent(limit) {
-			f.evictAbsentForMemory(c, "maxmemory-clients")
+			f.evictAbsent(c, "maxmemory-clients")
 		}
 	}
 	clear(q)

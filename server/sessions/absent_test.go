@@ -123,15 +123,32 @@ func TestAbsentSessionWithLeastToLoseGivesUpItsPlace(t *testing.T) {
 	n.awaitAbsent(1)
 	d.sees("evicted_absent_clients:1", "pubsub_clients:1", "connected_clients:3")
 
-	// The session that has given way recovers in the place of the other, and its request has run once.
+	// The session that has given way recovers, and its request has run once.
 	n.await("the empty link is closed", func() bool {
 		return n.Engine.Front.Clients.First().Link.(*netloop.Conn).Loop().EmptyLinks() == 0
 	})
 	says(t, idle.moveTo(n), keep.OK)
 	idle.send("INCR n").gets(":1 :2")
-	n.pass(2 * absence.Grace)
-	n.awaitAbsent(0)
 	says(t, ask(n.dial(), "PING\r\n"), session.ErrMaxClients)
+
+	// The subscriber stays on top of the limit, since its recovery would cost a copy of its messages.
+	n.pass(2 * absence.Grace)
+	d.sees("evicted_absent_clients:1", "absent_clients:1", "pubsub_clients:1")
+}
+
+func TestSubscribersOfEarlierLossesKeepNoClientOut(t *testing.T) {
+	n := newNode(t).serve()
+	d := n.direct()
+	earliest := n.subscribe("a")
+	n.silence(earliest)
+	n.pass(time.Second)
+	n.silence(earliest, n.subscribe("b"), n.subscribe("c"), n.subscribe("d"))
+	n.batch(func() { n.Config.Maxclients = 3 })
+	says(t, n.direct().do("PING"), "+PONG")
+	n.pass(2 * absence.Grace)
+	n.awaitAbsent(3)
+	says(t, d.do("PUBLISH", "a", "m"), ":0")
+	says(t, n.direct().do("PING"), "+PONG")
 }
 
 func TestAbsentSessionThatCannotRecoverKeepsAJobThatIsOnItsWay(t *testing.T) {

@@ -26,8 +26,8 @@ type room struct {
 // seat is a session's part of that.
 type seat struct {
 	// seatedAt is 0 until the greeting has shown whether the session only takes its own place again.
-	seatedAt, activeAt time.Duration
-	isAbsent           bool
+	seatedAt, activeAt, absentAt time.Duration
+	isAbsent                     bool
 }
 
 func (s *server) hasSeat() bool {
@@ -77,6 +77,7 @@ func (c *session) setAbsent(isAbsent bool) {
 	switch {
 	case isAbsent == c.isAbsent:
 	case isAbsent:
+		c.absentAt = s.w.Now
 		s.absent++
 		s.absentBytes += len(c.output)
 	default:
@@ -120,12 +121,12 @@ func (s *server) reviewAbsence() {
 	}
 	if seats.Taken > seats.Max {
 		for _, victim := range seats.Victims(s.absentSessions()) {
-			s.sessions[victim.ID].forsake()
+			s.sessions[victim.ID].evict()
 		}
 	}
 	if memory := s.memory(); !memory.Tolerates(absence.Pile{OwnBytes: s.absentBytes * memoryScale}) {
 		for _, victim := range memory.Victims(s.absentSessions()) {
-			s.sessions[victim.ID].endForMemory()
+			s.sessions[victim.ID].evict()
 		}
 	}
 }
@@ -137,21 +138,24 @@ func (s *server) absentSessions() (all []absence.Session) {
 			continue
 		}
 		stake := absence.Idle
-		if len(c.output) > 0 || c.isOwed {
+		switch {
+		case c.isSubscribed:
+			stake = absence.Unrecoverable
+		case len(c.output) > 0 || c.isOwed:
 			stake = absence.Owed
-		} else if c.blocked != nil || c.isSubscribed {
+		case c.blocked != nil:
 			stake = absence.Waiting
 		}
 		all = append(all, absence.Session{
-			ID: uint64(i), Stake: stake, IdleFor: s.w.Now - c.activeAt,
+			ID: uint64(i), Stake: stake, IdleFor: s.w.Now - c.activeAt, AbsentFor: s.w.Now - c.absentAt,
 			Holds: absence.Pile{OwnBytes: len(c.output) * memoryScale},
 		})
 	}
 	return all
 }
 
-// endForMemory ends a subscriber for good, since its recovery would bring its messages back.
-func (c *session) endForMemory() {
+// evict ends a subscriber for good, since its recovery would bring its messages back.
+func (c *session) evict() {
 	c.forsake()
 	if c.isSubscribed {
 		c.client.wasDismissed = true
