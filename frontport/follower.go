@@ -33,6 +33,8 @@ type route struct {
 	// support says whether the primary supports sessions that survive a failover. It is nil until the dispatcher has asked
 	// the primary.
 	support atomic.Pointer[support]
+	// isRelayed is set while the primary's last answer is that it supports none. Its clients' TLS then passes through.
+	isRelayed atomic.Bool
 	// refusedLinkAt is when the primary last refused a multiplexed connection as unsupported, or nil if it never has.
 	refusedLinkAt atomic.Pointer[time.Time]
 }

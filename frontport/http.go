@@ -44,11 +44,12 @@ func (f *port) addRoutes(w *web.Server) {
 
 func (f *port) readiness(isForAccepting bool) (v web.Verdict) {
 	f.prober.refresh()
+	r := f.follower.route.Load()
 	c := paths.Conditions{
 		IsStopping: f.stopping.Load(), IsFull: f.stats.clients.Load() >= int64(f.options.MaxClients),
-		IsForAccepting: isForAccepting, NoPrimary: f.follower.route.Load().why,
+		IsForAccepting: isForAccepting, NoPrimary: r.why,
 	}
-	if d := f.dispatcher; d != nil {
+	if d := f.dispatcher; d != nil && !r.isRelayed.Load() {
 		c.KeepsSessions = true
 		c.HasExpired, c.FailsClients = d.certificates.hasExpired(), d.certificates.failsClients()
 		c.HasLink, c.HasSilentLink = d.hasAllLinks(), f.silentLinks() > 0

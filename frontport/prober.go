@@ -207,16 +207,14 @@ func (p *prober) ask(probe paths.Probe, words ...string) paths.Outcome {
 	invalid, isInvalid := errors.AsType[x509.CertificateInvalidError](err)
 	_, isUnknown := errors.AsType[x509.UnknownAuthorityError](err)
 	isUnverified := isInvalid || isUnknown
-	passesTLSThrough := probe.UsesTLS && p.port.options.SessionTLS == nil
+	passesTLSThrough := probe.UsesTLS && p.relays()
 	cause, isUnavailable := strings.CutPrefix(strings.TrimSpace(answer), "+"+outlook.UnavailableWord+" ")
 	switch {
 	case isUnreached:
 		return paths.Outcome{Result: paths.Unreachable, Cause: err}
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		return paths.Outcome{Result: paths.Silent, Cause: err}
-	case errors.Is(err, errNoHandshake) && (passesTLSThrough || p.hasLinkTo(probe)):
-		// A full server closes a connection before the handshake. So does a proxy whose server is gone, but then no link
-		// works.
+	case errors.Is(err, errNoHandshake) && (passesTLSThrough || p.mayBeFull(probe)):
 		return paths.Outcome{Result: paths.Refusing, Cause: err, IsFull: true}
 	case passesTLSThrough && err != nil && (!isInvalid || invalid.Reason != x509.Expired):
 		// The clients have certificates and authorities of their own.
@@ -236,8 +234,15 @@ func (p *prober) ask(probe paths.Probe, words ...string) paths.Outcome {
 	return paths.Outcome{Result: paths.Serving, IsNoted: answer == "+"+outlook.StrandedWord+"\r\n"}
 }
 
-func (p *prober) hasLinkTo(probe paths.Probe) bool {
-	return probe.IsOfPrimary && p.port.stats.pools[core.ServingLinks].Load() > 0
+func (p *prober) relays() bool {
+	return p.port.options.SessionTLS == nil || p.port.follower.route.Load().isRelayed.Load()
+}
+
+// mayBeFull judges a primary that closes a connection before the handshake. A full server does that. So does a proxy
+// whose server is gone, but then the links that there were have ended.
+func (p *prober) mayBeFull(probe paths.Probe) bool {
+	hasLostLinks := p.port.follower.route.Load().keepsSessions() && p.port.stats.pools[core.ServingLinks].Load() == 0
+	return probe.IsOfPrimary && !hasLostLinks
 }
 
 // isAlert reports whether the other end has broken a TLS connection off.

@@ -1,6 +1,7 @@
 package frontport
 
 import (
+	"crypto/tls"
 	"io"
 	"net"
 	"testing"
@@ -9,6 +10,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"valkey/frontend/resp"
+	"valkey/frontport/core"
 	"valkey/frontport/core/paths"
 )
 
@@ -32,6 +34,36 @@ func TestProbeTellsHowAServerAnswers(t *testing.T) {
 	}
 	if got := p.try(paths.Probe{Address: gone(t).String()}); got.Result != paths.Unreachable {
 		t.Errorf("a closed port gives %+v", got)
+	}
+}
+
+func TestServerThatClosesBeforeTheHandshakeIsFullUnlessLinksHaveEnded(t *testing.T) {
+	server := serve(t, func(c net.Conn) { _, _ = c.Read(make([]byte, 1)) }).String()
+	for name, c := range map[string]struct {
+		answer *support
+		links  int64
+		isFull bool
+	}{
+		"no client has come yet": {isFull: true},
+		"it keeps no sessions":   {answer: &support{err: core.ErrNoSessions}, isFull: true},
+		"a link works":           {answer: &support{}, links: 1, isFull: true},
+		"its links have ended":   {answer: &support{}},
+	} {
+		f := &port{options: Options{Log: zerolog.Nop()}, follower: new(follower), stats: new(stats)}
+		f.options.SessionTLS = &SessionTLS{}
+		f.follower.tls.Store(&tls.Config{ServerName: "primary", MinVersion: tls.VersionTLS12})
+		f.stats.pools[core.ServingLinks].Store(c.links)
+		r := &route{primary: server}
+		if c.answer != nil {
+			c.answer.done = make(chan struct{})
+			close(c.answer.done)
+			r.support.Store(c.answer)
+		}
+		f.follower.route.Store(r)
+		got := newProber(t.Context(), f).try(paths.Probe{Address: server, IsOfPrimary: true, Asks: true, UsesTLS: true})
+		if got.IsFull != c.isFull || got.Result == paths.Serving {
+			t.Errorf("%s: %+v", name, got)
+		}
 	}
 }
 

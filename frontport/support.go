@@ -74,6 +74,9 @@ func (d *dispatcher) inquire(r *route, from core.Entry) *support {
 		if next := (&support{done: make(chan struct{})}); r.support.CompareAndSwap(last, next) {
 			d.port.running.Go(func() { // The goroutine ends with the route at the latest.
 				next.err, next.endedAt = d.askForSessions(r, from), time.Now()
+				if next.err == nil || errors.Is(next.err, core.ErrNoSessions) {
+					r.isRelayed.Store(next.err != nil)
+				}
 				close(next.done)
 			})
 			return next
