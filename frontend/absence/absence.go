@@ -6,21 +6,12 @@ import (
 	"time"
 )
 
-// Stake ranks what a session's client loses if the session is closed and its front port then returns.
-type Stake uint8
-
-// The stakes, from the least.
-const (
-	Idle          Stake = iota // Only the connection.
-	Waiting                    // A blocked command or a transaction.
-	Owed                       // Replies that may not have arrived.
-	Unrecoverable              // Such replies without receipts to recover them from, or a subscriber's messages.
-)
-
 // Session is an absent session.
 type Session struct {
-	ID    uint64
-	Stake Stake
+	ID uint64
+	// IsIdle says that closing it costs its client only the connection. Receipts do not make a session idle, since a
+	// full server would refuse its recovery.
+	IsIdle bool
 	// IdleFor is the time since its last request or reply.
 	IdleFor   time.Duration
 	AbsentFor time.Duration
@@ -48,27 +39,27 @@ type Seats struct {
 	Arrivals int
 }
 
-// Victims returns the sessions to close, which are those with the least to lose. It overwrites absent. A place is not
-// worth a job or a message, so Unrecoverable sessions stay on top of the limit. Beyond Max absent sessions, Counted
-// would keep clients out. That takes several losses, and the sessions of the earliest go.
+// Victims returns the sessions to close, which are idle ones. It overwrites absent. A place is not worth a job or a
+// message, so the others stay on top of the limit. Beyond Max absent sessions, Counted would keep clients out. That
+// takes several losses, and the sessions of the earliest go.
 func (s Seats) Victims(absent []Session) []Session {
 	if excess := len(absent) - s.Max; excess > 0 && s.Arrivals > 0 {
 		slices.SortFunc(absent, func(a, b Session) int {
-			return cmp.Or(cmp.Compare(b.AbsentFor, a.AbsentFor), byLeastToLose(a, b))
+			return cmp.Or(cmp.Compare(b.AbsentFor, a.AbsentFor), byLongestIdle(a, b))
 		})
 		return absent[:excess]
 	}
-	absent = slices.DeleteFunc(absent, func(a Session) bool { return a.Stake == Unrecoverable })
+	absent = slices.DeleteFunc(absent, func(a Session) bool { return !a.IsIdle })
 	surplus := min(s.Taken-s.Max, s.Arrivals, len(absent))
 	if surplus <= 0 {
 		return nil
 	}
-	slices.SortFunc(absent, byLeastToLose)
+	slices.SortFunc(absent, byLongestIdle)
 	return absent[:surplus]
 }
 
-func byLeastToLose(a, b Session) int {
-	return cmp.Or(cmp.Compare(a.Stake, b.Stake), cmp.Compare(b.IdleFor, a.IdleFor), cmp.Compare(a.ID, b.ID))
+func byLongestIdle(a, b Session) int {
+	return cmp.Or(cmp.Compare(b.IdleFor, a.IdleFor), cmp.Compare(a.ID, b.ID))
 }
 
 // Memory is the state of maxmemory.

@@ -26,9 +26,9 @@ func TestAbsentSessionsAtMostDoubleTheClients(t *testing.T) {
 
 func TestSeats(t *testing.T) {
 	absent := []Session{
-		{ID: 1, Stake: Owed, IdleFor: time.Hour}, {ID: 2, Stake: Waiting, IdleFor: time.Hour},
-		{ID: 3, IdleFor: time.Second}, {ID: 4, IdleFor: time.Minute},
-		{ID: 5, Stake: Unrecoverable, IdleFor: time.Hour, AbsentFor: time.Minute},
+		{ID: 1, IdleFor: time.Second}, {ID: 2, IdleFor: time.Hour},
+		{ID: 3, IsIdle: true, IdleFor: time.Second}, {ID: 4, IsIdle: true, IdleFor: time.Minute},
+		{ID: 5, IdleFor: time.Hour, AbsentFor: time.Minute},
 	}
 	for name, c := range map[string]struct {
 		seats Seats
@@ -36,10 +36,10 @@ func TestSeats(t *testing.T) {
 	}{
 		"all fit":            {Seats{Max: 10, Taken: 10, Arrivals: 5}, nil},
 		"one too many":       {Seats{Max: 10, Taken: 11, Arrivals: 5}, []uint64{4}},
-		"more than are away": {Seats{Max: 10, Taken: 15, Arrivals: 5}, []uint64{4, 3, 2, 1}},
+		"more than are away": {Seats{Max: 10, Taken: 15, Arrivals: 5}, []uint64{4, 3}},
 		"a lowered limit":    {Seats{Max: 5, Taken: 10}, nil},
 		"and then a client":  {Seats{Max: 5, Taken: 11, Arrivals: 1}, []uint64{4}},
-		"too many are away":  {Seats{Max: 3, Taken: 6, Arrivals: 1}, []uint64{5, 4}},
+		"too many are away":  {Seats{Max: 3, Taken: 6, Arrivals: 1}, []uint64{5, 2}},
 		"but nobody comes":   {Seats{Max: 3, Taken: 5}, nil},
 	} {
 		if got := ids(c.seats.Victims(slices.Clone(absent))); !slices.Equal(got, c.want) {

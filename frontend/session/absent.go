@@ -160,7 +160,8 @@ func (f *Front) absentSessions() []absence.Session {
 	for c := range f.Clients.All {
 		if a := c.absent; a != nil && !c.CloseASAP {
 			all = append(all, absence.Session{
-				ID: c.ID, Stake: c.stake(), IdleFor: since(a.activeMs), AbsentFor: since(a.sinceMs), Holds: a.memory.pile,
+				ID: c.ID, Holds: a.memory.pile,
+				IsIdle: c.isIdleAbsentee(), IdleFor: since(a.activeMs), AbsentFor: since(a.sinceMs),
 			})
 		}
 	}
@@ -176,19 +177,11 @@ func (c *Client) mayTimeOut() bool {
 	return !c.IsCutOff()
 }
 
-// stake ranks an absent client. A reply that has left for the link just before the absence shows only in ActiveMs.
-func (c *Client) stake() absence.Stake {
+// isIdleAbsentee is absence.Session.IsIdle. A reply that has left just before the absence shows only in ActiveMs.
+func (c *Client) isIdleAbsentee() bool {
 	isOwed := c.Executing || c.ActiveMs > c.absent.activeMs || c.W.Len() > 0 || c.Link.Unsent() != (resp.Unsent{})
 	wasJustActive := c.absent.sinceMs.MsSince(c.absent.activeMs) < absence.InFlightMax.Milliseconds()
-	switch {
-	case c.Subs.Count() > 0, (isOwed || wasJustActive) && !c.CrashProtected():
-		return absence.Unrecoverable
-	case isOwed:
-		return absence.Owed
-	case c.Block != nil, c.Multi != nil:
-		return absence.Waiting
-	}
-	return absence.Idle
+	return !isOwed && !wasJustActive && c.Block == nil && c.Multi == nil && c.Subs.Count() == 0
 }
 
 // evictAbsent closes an absent client for the sake of the directive named limit. It ends a subscriber for good, since

@@ -101,7 +101,7 @@ func (n *node) fill(d direct, policy string, spareBytes uint64) {
 	n.batch(func() { n.Config.Maxmemory = n.Engine.Memory.Used() - n.Engine.Memory.NotEvictable() + spareBytes })
 }
 
-func TestAbsentSessionWithLeastToLoseGivesUpItsPlace(t *testing.T) {
+func TestIdleAbsentSessionGivesUpItsPlace(t *testing.T) {
 	n := newNode(t).serve()
 	d := n.direct()
 	subscriber, idle := n.subscribe("c"), n.connect()
@@ -109,6 +109,7 @@ func TestAbsentSessionWithLeastToLoseGivesUpItsPlace(t *testing.T) {
 	n.batch(func() { n.Config.Maxclients = int64(n.Engine.Front.Clients.Len()) })
 	idle.send("INCR n") // The front port has not read the reply when it falls silent.
 	n.awaitCommand("incr")
+	n.pass(2 * absence.InFlightMax)
 	n.silence(subscriber, idle)
 
 	probe := n.dial()
@@ -151,17 +152,25 @@ func TestSubscribersOfEarlierLossesKeepNoClientOut(t *testing.T) {
 	says(t, n.direct().do("PING"), "+PONG")
 }
 
-func TestAbsentSessionThatCannotRecoverKeepsAJobThatIsOnItsWay(t *testing.T) {
-	for rest, evicted := range map[time.Duration]string{0: "0", 2 * absence.InFlightMax: "1"} {
+func TestAbsentSessionKeepsAJobThatIsOnItsWay(t *testing.T) {
+	for _, c := range []struct {
+		isStrict bool
+		rest     time.Duration
+		evicted  string
+	}{{false, 0, "0"}, {true, 0, "0"}, {false, 2 * absence.InFlightMax, "1"}} {
 		n, worker := newNode(t), &kept{t: t}
-		n.Config.MinSyncReplicas = 0
-		says(t, worker.greet(n.serve(), keep.New, keep.Terms{}), keep.OK)
+		if c.isStrict {
+			worker = n.serve().connect()
+		} else {
+			n.Config.MinSyncReplicas = 0
+			says(t, worker.greet(n.serve(), keep.New, keep.Terms{}), keep.OK)
+		}
 		d := n.direct()
 		d.do("RPUSH", "q", "job")
 		worker.send("LPOP q").gets("$3 job") // The server cannot know that it has arrived.
 		d.do("PING")
 		n.batch(func() { n.Config.Maxclients = int64(n.Engine.Front.Clients.Len()) })
-		n.pass(rest)
+		n.pass(c.rest)
 		worker.expectPings(time.Millisecond)
 		n.await("the worker is absent", func() bool { // No virtual time may pass meanwhile.
 			n.Engine.Front.ReviewAbsence()
@@ -170,7 +179,7 @@ func TestAbsentSessionThatCannotRecoverKeepsAJobThatIsOnItsWay(t *testing.T) {
 		says(t, n.direct().do("PING"), "+PONG")
 		n.pass(2 * absence.Grace)
 		n.batch(n.Engine.Front.ReviewAbsence)
-		d.sees("evicted_absent_clients:" + evicted)
+		d.sees("evicted_absent_clients:" + c.evicted)
 	}
 }
 

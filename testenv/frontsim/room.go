@@ -137,17 +137,9 @@ func (s *server) absentSessions() (all []absence.Session) {
 		if !c.isAbsent {
 			continue
 		}
-		stake := absence.Idle
-		switch {
-		case c.isSubscribed:
-			stake = absence.Unrecoverable
-		case len(c.output) > 0 || c.isOwed:
-			stake = absence.Owed
-		case c.blocked != nil:
-			stake = absence.Waiting
-		}
+		isIdle := len(c.output) == 0 && !c.isOwed && c.blocked == nil && !c.isSubscribed
 		all = append(all, absence.Session{
-			ID: uint64(i), Stake: stake, IdleFor: s.w.Now - c.activeAt, AbsentFor: s.w.Now - c.absentAt,
+			ID: uint64(i), IsIdle: isIdle, IdleFor: s.w.Now - c.activeAt, AbsentFor: s.w.Now - c.absentAt,
 			Holds: absence.Pile{OwnBytes: len(c.output) * memoryScale},
 		})
 	}
