@@ -213,6 +213,7 @@ func (w *wire) WidenWindow()             { widenWindow(w.fd) }
 func (w *wire) RoundTrip() time.Duration { return sockets.RoundTrip(w.fd) }
 func (w *wire) SendRate() uint64         { return sockets.SendRate(w.fd) }
 func (w *wire) LimitUnsent(bytes int)    { sockets.LimitUnsent(w.fd, bytes) }
+func (w *wire) HasRepeated() bool        { return sockets.HasRepeated(w.fd) }
 func (w *wire) CannotSend() bool         { return sockets.CannotSend(w.fd) }
 func (w *wire) DiscardOnClose()          { sockets.DiscardOnClose(w.fd) }
 

@@ -59,8 +59,10 @@ func (k *Link) Connected(socket LinkSocket, level keep.LinkLevel, name uint64) {
 	if level >= keep.Challenges {
 		k.outbox.AllowChallenges()
 	}
+	// A busy or distant server makes a dial slow too, but that is no outage.
+	wasDelayed := k.pool.Now-k.watch.heardAt >= giveUpMin && socket.HasRepeated()
 	for _, t := range k.streams {
-		if q := t.session.search; q != nil && k.pool.Now-k.watch.heardAt >= giveUpMin {
+		if q := t.session.search; q != nil && wasDelayed {
 			q.wasDelayed = true
 		}
 	}

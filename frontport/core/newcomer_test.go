@@ -38,7 +38,13 @@ func TestNewClientThatHasLeftIsServedOnlyOnAHealthyPath(t *testing.T) {
 			r.connect()
 			r.pass(sweepEvery)
 		}},
-		"it has given up on a slow dial": {waited: giveUpMin, connect: func(r *rig) {
+		"it has given up on a dial that loses packets": {waited: giveUpMin, connect: func(r *rig) {
+			r.pass(giveUpMin)
+			r.server = &socket{hasRepeated: true}
+			r.link.Connected(r.server, r.level, 1)
+			r.EndTurn()
+		}},
+		"the server is slow to answer the dial": {waited: giveUpMin, isServed: true, connect: func(r *rig) {
 			r.pass(giveUpMin)
 			r.connect()
 		}},

@@ -19,6 +19,7 @@ type socket struct {
 	hasHungUp, hasEnded bool
 	hasFailed           bool
 	cannotSend          bool
+	hasRepeated         bool
 	readError           error
 }
 
@@ -33,6 +34,7 @@ func (s *socket) EndOutput()                            { s.hasEnded = true }
 func (s *socket) Close()                                { s.hasEnded = true }
 func (s *socket) HasHungUp() bool                       { return s.hasHungUp }
 func (s *socket) Unacknowledged() (time.Duration, bool) { return s.unacknowledged, true }
+func (s *socket) HasRepeated() bool                     { return s.hasRepeated }
 func (s *socket) CannotSend() bool                      { return s.cannotSend }
 func (s *socket) Unsent() int                           { return 0 }
 func (s *socket) HasFailed() bool                       { return s.hasFailed }

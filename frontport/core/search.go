@@ -23,7 +23,7 @@ type search struct {
 	// isHeld says that the client has had to wait for a primary, and not only for an ordinary first handshake. If it hangs
 	// up, its requests must not run: a client that has timed out sends them again on another connection.
 	isHeld bool
-	// wasDelayed says that an attempt has failed, or that its link was slow to connect or has been cut off.
+	// wasDelayed says that an attempt has failed, or that its link has been held up by lost packets.
 	wasDelayed bool
 	// beganInOutage is Pool.hasOutage at the start of the last attempt. A few lost packets can replace a link too.
 	beganInOutage bool

@@ -75,6 +75,8 @@ type LinkSocket interface {
 	Unacknowledged() (silence time.Duration, isPending bool)
 	// CannotSend reports whether packets do not even leave this machine. Unacknowledged may not show that.
 	CannotSend() bool
+	// HasRepeated reports whether TCP has ever had to repeat a packet, including the first.
+	HasRepeated() bool
 	// DiscardOnClose keeps the undelivered bytes from arriving after Close.
 	DiscardOnClose()
 	RoundTrip() time.Duration

@@ -82,6 +82,12 @@ func Repetitions(fd int32) int {
 	return int(max(info.Probes, info.Retransmits))
 }
 
+// HasRepeated reports whether a TCP connection has ever repeated a packet, including its SYN.
+func HasRepeated(fd int32) bool {
+	info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO)
+	return err == nil && info.Total_retrans > 0
+}
+
 // SetProbeInterval sets the pause after an unanswered probe of an idle TCP connection, in whole seconds.
 func SetProbeInterval(fd int32, d time.Duration) {
 	// A failure only keeps the former interval.

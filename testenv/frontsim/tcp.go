@@ -62,6 +62,7 @@ type socket struct {
 	// waitsSince is when the oldest packet in flight was first sent, and repeatAt when it is sent again, or 0.
 	waitsSince, repeatAt time.Duration
 	repetitions          int
+	hasRepeated          bool
 	hasTimer             bool
 
 	input    []byte
@@ -102,6 +103,7 @@ func (s *socket) sendSyn(to *machine, number uint16, timeout time.Duration, done
 	whileOpen(2*latency, func() {
 		switch accept := to.listeners[number]; {
 		case !s.machine.talksTo(to):
+			s.hasRepeated = true
 			whileOpen(timeout, func() { s.sendSyn(to, number, 2*timeout, done) })
 		case accept == nil:
 			done(errRefused)
@@ -194,6 +196,7 @@ func (s *socket) expire() {
 		return
 	}
 	s.repetitions++
+	s.hasRepeated = true
 	s.repeatAfter(min(firstTimeout<<s.repetitions, timeoutMax))
 	s.transmit(0, min(s.inFlight, s.segmentBytes))
 }

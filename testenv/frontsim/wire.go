@@ -77,6 +77,7 @@ func (w *wire) HasFailed() bool                       { return w.hasFailed }
 func (w *wire) HasHungUp() bool                       { return w.socket.hungUpAt != 0 }
 func (w *wire) WidenWindow()                          {}
 func (w *wire) Unacknowledged() (time.Duration, bool) { return w.socket.unacknowledged() }
+func (w *wire) HasRepeated() bool                     { return w.socket.hasRepeated }
 func (w *wire) CannotSend() bool                      { return false }
 func (w *wire) DiscardOnClose()                       { w.socket.discardsOnClose = true }
 func (w *wire) RoundTrip() time.Duration              { return 2 * w.process.w.shape.latency }

@@ -122,5 +122,6 @@ func (w *linkFlow) Watch(bool)               {}
 func (w *linkFlow) RoundTrip() time.Duration { return moment }
 func (w *linkFlow) SendRate() uint64         { return 0 }
 func (w *linkFlow) LimitUnsent(int)          {}
+func (w *linkFlow) HasRepeated() bool        { return false }
 func (w *linkFlow) CannotSend() bool         { return false }
 func (w *linkFlow) DiscardOnClose()          {}
