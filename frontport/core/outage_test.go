@@ -441,3 +441,29 @@ func TestFailedDialCostsNoMigratingSession(t *testing.T) {
 		t.Errorf("the server, which has nothing of the stream, gets %q", r.server.out)
 	}
 }
+
+func TestShorterStallIsRememberedAsALongerOneIsForgotten(t *testing.T) {
+	r := liveRig(t, progressFrame(keep.Idle))
+	freeze := func(d time.Duration) {
+		r.Now += d
+		r.EndTurn()
+	}
+	freeze(3 * time.Second)
+	r.pass(stallMemory - time.Second)
+	freeze(2 * time.Second)
+	if r.watcher.stall < 2*time.Second {
+		t.Errorf("it remembers a stall of %v", r.watcher.stall)
+	}
+}
+
+func TestClientThatResetsLingersBeyondTheWait(t *testing.T) {
+	r := liveRig(t, progressFrame(keep.Idle))
+	r.Timeouts.SetLinger(3 * r.Timeouts.Wait)
+	r.request("a")
+	r.client.hasFailed = true
+	r.session.Serve(false)
+	r.pass(2 * r.Timeouts.Wait)
+	if r.session.phase != live {
+		t.Errorf("its session is in phase %d", r.session.phase)
+	}
+}

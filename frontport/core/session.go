@@ -290,7 +290,8 @@ func (s *Session) advance() {
 		return
 	}
 	if s.client.HasFailed() {
-		s.exit.closeWithin(s.pool.Timeouts.Wait) // The server may never consume the dead client's last requests.
+		// The server may never consume the dead client's last requests.
+		s.exit.closeWithin(max(s.pool.Timeouts.Wait, s.pool.Timeouts.Linger))
 	}
 	if s.paused && s.wantsInput() {
 		s.paused = false

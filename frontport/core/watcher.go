@@ -49,10 +49,11 @@ func (r *watcher) run() {
 
 func (r *watcher) ping() {
 	p := r.pool
+	if p.Now-r.stallEndedAt > stallMemory {
+		r.stall = 0
+	}
 	if gap := p.Now - r.pingedAt; gap >= max(r.stall, 2*p.Timeouts.pingPeriod()) {
 		r.stall, r.stallEndedAt = gap, p.Now
-	} else if p.Now-r.stallEndedAt > stallMemory {
-		r.stall = 0
 	}
 	r.pingedAt = p.Now
 	for _, k := range p.links.all {
