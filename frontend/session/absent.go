@@ -88,7 +88,7 @@ func (f *Front) ReviewAbsence() {
 	all.reviewedMs = f.Now()
 	seats := absence.Seats{Max: int(f.Config.Maxclients), Taken: f.unusedReserve()}
 	for c := range f.Clients.All {
-		f.setAbsent(c, f.Config.EvictAbsentClients && c.IsCutOff() && !c.IsGuest && c.Replica == nil)
+		f.setAbsent(c, f.mayBeAbsent(c) && c.IsCutOff())
 		if c.CloseASAP || c.IsGuest || c.absent == nil && c.CreatedMs > settledMs {
 			continue
 		}
@@ -102,6 +102,10 @@ func (f *Front) ReviewAbsence() {
 			f.evictAbsent(f.Clients.ByID(s.ID), "maxclients")
 		}
 	}
+}
+
+func (f *Front) mayBeAbsent(c *Client) bool {
+	return f.Config.EvictAbsentClients && !c.IsGuest && c.Replica == nil
 }
 
 // unusedReserve is how many places of maxclients-reserved are free.

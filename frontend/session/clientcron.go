@@ -28,8 +28,9 @@ const clientsPerTickMin = 5
 
 func (f *Front) clientCron(c *Client) {
 	now := f.Now()
-	// A just-unblocked client is not idle, though its reply may be unsent.
-	if c.transfers() || c.Pending() > 0 {
+	// A just-unblocked client is not idle, though its reply may be unsent. Nor is one whose reply may be stuck on a link,
+	// but an absent one shows its true idle time until it returns.
+	if c.transfers() || c.Pending() > 0 || c.IsCutOff() && !f.mayBeAbsent(c) {
 		c.ActiveMs = now
 	}
 	if t := f.Config.Timeout; t > 0 && c.Block == nil && c.Class() == ClassNormal && !c.IsMonitor && !c.CloseASAP &&

@@ -270,6 +270,28 @@ func TestTimeoutClosesOnlyAbsentSessionsThatCanRecover(t *testing.T) {
 	}
 }
 
+func TestOutageIsNoIdleTimeIfEvictionIsOff(t *testing.T) {
+	n := newNode(t).serve()
+	k := n.connect()
+	k.send("INCR n").gets(":1")
+	n.silence(k)
+	n.batch(func() { n.Config.EvictAbsentClients = false })
+	n.awaitAbsent(0)
+	n.batch(func() {
+		n.Config.Timeout = 10
+		n.Sleep(time.Minute)
+	})
+	n.batch(func() { n.Engine.Front.ClientsCron(1) })
+	k.expectPings(time.Hour)
+	n.await("the link is back", func() bool { return !n.hasCutOffClient() })
+	n.batch(func() { n.Engine.Front.ClientsCron(1) })
+	k.send("INCR n").gets(":2")
+}
+
+func (n *node) hasCutOffClient() bool {
+	return slices.ContainsFunc(slices.Collect(n.Engine.Front.Clients.All), (*session.Client).IsCutOff)
+}
+
 func TestSilentSessionKeepsItsPlaceIfEvictionIsOff(t *testing.T) {
 	n := newNode(t).serve()
 	d := n.direct()
