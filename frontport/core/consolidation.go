@@ -3,6 +3,7 @@ package core
 import (
 	"slices"
 
+	"valkey/protocol/keep"
 	"valkey/protocol/mux"
 )
 
@@ -12,7 +13,7 @@ import (
 // consolidate takes the next step in that direction for k.
 func (set *links) consolidate(k *Link) {
 	w, shared := &k.watch, set.open[k.key]
-	if shared == k && k.hasSmallPackets && w.name != 0 && w.isHealthy() {
+	if (shared == k || w.isSpare) && k.hasSmallPackets && w.name != 0 && w.isHealthy() {
 		set.tryFullSize(k)
 		return
 	}
@@ -28,22 +29,25 @@ func (set *links) consolidate(k *Link) {
 }
 
 // tryFullSize looks for a link on which full-sized packets pass in both directions, and opens that to new sessions in
-// place of k. No session is at stake until then.
+// place of k. No session is at stake until then. For a spare, promoteSpare decides instead.
 func (set *links) tryFullSize(k *Link) {
 	switch c := k.candidate; {
 	case c == nil || c.watch.silence() >= candidateEvery:
-		if c != nil && !c.isClosed {
+		if c != nil && !c.isClosed && !k.watch.isSpare { // A spare may have fallen silent too.
 			set.pool.shell.LosesLargePackets()
 		}
 		k.discardCandidate()
 		k.candidate = set.dial(Dial{From: k.key.entry, Number: k.key.number, IsSpare: true})
 		k.candidate.watch.pads = true
-	case c.watch.pongs >= mux.PaddingPongs && !c.isClosed && set.room(k.key) > 0:
+	case c.hasPassedPadding() && !k.watch.isSpare && set.room(k.key) > 0:
 		k.candidate, c.watch.isSpare = nil, false
 		set.setApart(k)
 		set.adopt(c)
 	}
 }
+
+// hasPassedPadding reports whether a candidate has carried full-sized packets in both directions.
+func (k *Link) hasPassedPadding() bool { return k.watch.pongs >= mux.PaddingPongs && !k.isClosed }
 
 func (k *Link) discardCandidate() {
 	if k.candidate != nil {
@@ -54,6 +58,11 @@ func (k *Link) discardCandidate() {
 
 // mayMigrate reports whether no session would be lost if the link were replaced now.
 func (k *Link) mayMigrate() bool {
-	isAtStake := func(t *stream) bool { return !t.mayMigrate() || t.session.requests.endIsSent }
+	isAtStake := func(t *stream) bool { return !t.mayMigrate() || t.session.isEnding() }
 	return !slices.ContainsFunc(k.orderedStreams(), isAtStake)
+}
+
+// isEnding reports whether the server may be closing the session. Its last replies would be lost with the link.
+func (s *Session) isEnding() bool {
+	return s.requests.endIsSent || s.requests.mayEndInQuit && !s.isAtRest(keep.Idle|keep.Listens)
 }

@@ -36,6 +36,8 @@ type Link struct {
 	candidate *Link
 
 	hasSmallPackets bool
+	// wasCandidate is set if the link has been promoted in place of a spare, having passed full-sized packets.
+	wasCandidate bool
 	// isDue is set while the link is in links.due.
 	isDue bool
 	// isRetired means that the link never takes new sessions again.

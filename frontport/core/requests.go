@@ -25,6 +25,8 @@ type requests struct {
 	// charged is this session's share of Pool.readAhead.
 	charged int
 
+	// mayEndInQuit is set if the last word that the client has sent is QUIT, be it a command or an argument.
+	mayEndInQuit bool
 	// ended is set once the client's input has ended.
 	ended bool
 	// isDismissed is set if a drain, and not the client, ended the input.

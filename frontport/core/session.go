@@ -166,6 +166,7 @@ func (s *Session) readClient() {
 		if !IsQuit(b) {
 			s.readAt = s.pool.Now
 		}
+		s.requests.mayEndInQuit = endsInQuit(b)
 		s.requests.Push(&s.pool.blocks, b)
 		if isFirst && s.search != nil && s.isCounted {
 			s.search.hurry()

@@ -83,6 +83,11 @@ func IsQuit(b []byte) bool {
 	return len(b) == len(quit) && bytes.EqualFold(b, []byte(quit))
 }
 
+func endsInQuit(b []byte) bool {
+	const word = "QUIT\r\n"
+	return bytes.EqualFold(b[max(len(b)-len(word), 0):], []byte(word))
+}
+
 func (t *Timeouts) pingPeriod() time.Duration { return min(t.Link, outageMin) / 4 }
 
 // suspicion is the silence after which a link gets a spare.

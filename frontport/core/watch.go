@@ -176,12 +176,12 @@ func (w *watch) judge() {
 		w.answeredAt = cmp.Or(w.answeredAt, w.spare.watch.firstPongAt)
 		if w.isProvenDead() && !w.awaitsRepetition() {
 			k.pool.shell.Count(DeadLinks, 1)
-			w.promoteSpare(k.hasSmallPackets && !w.isSettled())
+			w.promoteSpare((k.hasSmallPackets || k.wasCandidate) && !w.isSettled())
 		}
 	}
 }
 
-// dialSpare asks for small packets, since the path may drop full-sized ones. Those are tried again later, when no
+// dialSpare asks for small packets, since the path may drop full-sized ones. Those are tried on a candidate, where no
 // session depends on them. Streams that cannot migrate would never return to them, so theirs must fail twice.
 func (w *watch) dialSpare() {
 	if w.spare != nil && w.spare.watch.firstPongAt == 0 {
@@ -234,12 +234,20 @@ func (w *watch) awaitsRepetition() bool {
 	return true
 }
 
-// promoteSpare replaces the link with its spare. If small packets have not helped, one session's bytes may be what the
-// path drops, as an intrusion filter does. The link then splits, so that the other sessions get away from that one.
+// promoteSpare replaces the link with its spare. It takes the spare's candidate instead if that has passed, which saves
+// a second migration: each can fail, as behind a NAT with several addresses.
+//
+// If the size of packets does not explain a repeated failure, one session's bytes may be what the path drops, as an
+// intrusion filter does. The link then splits, so that the other sessions get away from that one.
 func (w *watch) promoteSpare(splits bool) {
 	k, spare, set := w.link, w.spare, &w.link.pool.links
 	more := set.room(k.key)
 	w.spare = nil
+	if c := spare.candidate; c != nil && c.hasPassedPadding() && !splits {
+		spare.candidate, c.wasCandidate = nil, true
+		spare.close()
+		spare = c
+	}
 	spare.watch.isSpare, spare.watch.servesSince = false, k.pool.Now
 	set.setApart(k)
 	set.queue(spare)

@@ -41,7 +41,7 @@ func TestDeadLinkIsReplacedInTime(t *testing.T) {
 		for _, isIdle := range []bool{false, true} {
 			for _, lost := range losses {
 				f.kept.resting = isIdle
-				f.Run(f.Between(5*time.Second, 6*time.Second)) // The session returns to a link with full-sized packets.
+				f.Run(f.Between(5*time.Second, 6*time.Second)) // The link settles, with full-sized packets.
 				old := p.flows[0]
 				old.loss = lost
 				isReplaced := func() bool { return old.frontHasClosed && old.serverHasClosed }
