@@ -20,6 +20,7 @@ import (
 	"valkey/frontend/resp"
 	"valkey/frontport/core"
 	"valkey/frontport/core/paths"
+	"valkey/internal/sockets"
 	"valkey/protocol/outlook"
 )
 
@@ -151,11 +152,13 @@ type unreached struct{ error }
 
 func (e unreached) Unwrap() error { return e.error }
 
-// call sends a request on a new connection, and returns the first line of the answer.
+// call sends a request on a new connection, and returns the first line of the answer. It uses small packets, since
+// clients are still served on a path that drops the full-sized ones of a TLS handshake.
 func (p *prober) call(probe paths.Probe, words []string) (answer string, err error) {
 	dialing, stop := context.WithTimeout(p.ctx, paths.ProbeMax)
 	defer stop()
-	plain, err := p.port.follower.byName(net.Dialer{}).Dial(dialing, probe.Address)
+	dialer := net.Dialer{Control: func(_, _ string, raw syscall.RawConn) error { return sockets.UseSmallPackets(raw) }}
+	plain, err := p.port.follower.byName(dialer).Dial(dialing, probe.Address)
 	if err != nil {
 		return "", unreached{err}
 	}

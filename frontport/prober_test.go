@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 	"io"
 	"net"
+	"syscall"
 	"testing"
 	"time"
 
@@ -34,6 +35,25 @@ func TestProbeTellsHowAServerAnswers(t *testing.T) {
 	}
 	if got := p.try(paths.Probe{Address: gone(t).String()}); got.Result != paths.Unreachable {
 		t.Errorf("a closed port gives %+v", got)
+	}
+}
+
+func TestProbeUsesSmallPackets(t *testing.T) {
+	segments := make(chan int, 1)
+	server := serve(t, func(c net.Conn) {
+		raw, err := c.(syscall.Conn).SyscallConn()
+		bytes := 0
+		if err == nil {
+			_ = raw.Control(func(fd uintptr) {
+				bytes, _ = syscall.GetsockoptInt(int(fd), syscall.IPPROTO_TCP, syscall.TCP_MAXSEG)
+			})
+		}
+		segments <- bytes
+	})
+	p := newProber(t.Context(), &port{options: Options{Log: zerolog.Nop()}, follower: new(follower)})
+	p.try(paths.Probe{Address: server.String(), IsOfPrimary: true, Asks: true})
+	if bytes := <-segments; bytes == 0 || bytes > 536 {
+		t.Errorf("the server may answer with %d bytes in a packet", bytes)
 	}
 }
 
