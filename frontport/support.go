@@ -84,10 +84,20 @@ func (d *dispatcher) inquire(r *route, from core.Entry) *support {
 	}
 }
 
-// askForSessions uses a throwaway connection. That has small packets, since the path may drop the full-sized ones of a
-// TLS handshake.
+// askForSessions asks on behalf of all clients. So it does without the front port's certificate if the primary rejects
+// that, since the primary may still take the clients that have none.
 func (d *dispatcher) askForSessions(r *route, from core.Entry) error {
-	how := core.Dial{From: core.Entry{Local: from.Local, Certified: true}, SmallPackets: true}
+	err := d.askForSessionsAs(r, core.Entry{Local: from.Local, Certified: true})
+	if isAlert(err) && d.askForSessionsAs(r, core.Entry{Local: from.Local}) == nil {
+		return nil
+	}
+	return err
+}
+
+// askForSessionsAs uses a throwaway connection. That has small packets, since the path may drop the full-sized ones of
+// a TLS handshake.
+func (d *dispatcher) askForSessionsAs(r *route, from core.Entry) error {
+	how := core.Dial{From: from, SmallPackets: true}
 	w, _, err := d.dialLink(r.ctx, r, how)
 	if errors.Is(err, core.ErrNoLinks) {
 		w, err = d.dialWire(r.ctx, r, how, func(server io.ReadWriter) error {

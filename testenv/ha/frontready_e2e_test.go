@@ -3,8 +3,10 @@
 package ha_test
 
 import (
+	"bufio"
 	"crypto/tls"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -121,4 +123,18 @@ func TestReadyFailsWithAnExpiredCertificate(t *testing.T) {
 
 	says(t, server, "OK", "CONFIG", "SET", "tls-ca-cert-file", ca.CertFile("sentinel"))
 	s.awaitPage("/ready", "fails on a certificate")
+
+	// A front port that has yet to meet this primary, as after a failover, still serves clients without a certificate.
+	says(t, server, "OK", "CONFIG", "SET", "tls-auth-clients", "optional")
+	anonymous, err := tls.Dial("tcp", start("--keep-sessions").addr, &tls.Config{InsecureSkipVerify: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer anonymous.Close()
+	if _, err := io.WriteString(anonymous, "PING\r\n"); err != nil {
+		t.Fatal(err)
+	}
+	if answer, err := bufio.NewReader(anonymous).ReadString('\n'); answer != "+PONG\r\n" {
+		t.Errorf("a client without a certificate gets %q: %v", answer, err)
+	}
 }
