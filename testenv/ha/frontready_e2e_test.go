@@ -81,6 +81,7 @@ func TestReadyFailsWithAnExpiredCertificate(t *testing.T) {
 		return s
 	}
 	s, relaying := start("--keep-sessions"), start()
+	unused := start("--keep-sessions") // Its first client has it ask the primary, as after a failover.
 
 	admin, err := testenv.Dial(server.Addr)
 	if err != nil {
@@ -106,6 +107,8 @@ func TestReadyFailsWithAnExpiredCertificate(t *testing.T) {
 		says(t, server, "OK", "CONFIG", "SET", "tls-auth-clients", need)
 		s.awaitPage("/accepting", "the front port's certificate has expired")
 		s.awaitPage("/ready", "200")
+		unused.awaitPage("/accepting", "the front port's certificate has expired")
+		expectPongWithoutCertificate(t, unused.addr)
 	}
 	if _, err := tls.Dial("tcp", s.addr, nil); err == nil {
 		t.Fatal("a client accepts the expired certificate")
@@ -123,18 +126,19 @@ func TestReadyFailsWithAnExpiredCertificate(t *testing.T) {
 
 	says(t, server, "OK", "CONFIG", "SET", "tls-ca-cert-file", ca.CertFile("sentinel"))
 	s.awaitPage("/ready", "fails on a certificate")
+}
 
-	// A front port that has yet to meet this primary, as after a failover, still serves clients without a certificate.
-	says(t, server, "OK", "CONFIG", "SET", "tls-auth-clients", "optional")
-	anonymous, err := tls.Dial("tcp", start("--keep-sessions").addr, &tls.Config{InsecureSkipVerify: true})
+func expectPongWithoutCertificate(t *testing.T, address string) {
+	t.Helper()
+	client, err := tls.Dial("tcp", address, &tls.Config{InsecureSkipVerify: true})
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer anonymous.Close()
-	if _, err := io.WriteString(anonymous, "PING\r\n"); err != nil {
+	defer client.Close()
+	if _, err := io.WriteString(client, "PING\r\n"); err != nil {
 		t.Fatal(err)
 	}
-	if answer, err := bufio.NewReader(anonymous).ReadString('\n'); answer != "+PONG\r\n" {
+	if answer, err := bufio.NewReader(client).ReadString('\n'); answer != "+PONG\r\n" {
 		t.Errorf("a client without a certificate gets %q: %v", answer, err)
 	}
 }
