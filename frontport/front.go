@@ -41,6 +41,8 @@ type Options struct {
 	Waiters core.Waiters
 	// MaxClients limits the number of clients, including those that are waiting for a primary.
 	MaxClients int
+	// MaxLinks replaces the default of core.Pool.MaxLinks, unless it is 0.
+	MaxLinks int
 	// Threads is the number of event loops that forward traffic.
 	Threads int
 	Log     zerolog.Logger

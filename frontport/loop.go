@@ -1,6 +1,7 @@
 package frontport
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -61,6 +62,7 @@ func newLoop(d *dispatcher, index int) (*loop, error) {
 	}
 	l.pool = core.NewPool(&poolShell{loop: l}, d.port.options.Name)
 	l.pool.Waiters = d.port.options.Waiters
+	l.pool.MaxLinks = cmp.Or(d.port.options.MaxLinks, l.pool.MaxLinks)
 	l.followRoute()
 	return l, nil
 }

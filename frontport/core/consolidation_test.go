@@ -1,6 +1,7 @@
 package core
 
 import (
+	"net/netip"
 	"testing"
 	"time"
 
@@ -15,8 +16,12 @@ type path struct {
 	dropsLarge bool
 }
 
-func newPath(t *testing.T) *path {
-	p := &path{rig: liveRig(t, progressFrame(keep.Idle)), dead: map[*Link]bool{}}
+func newPath(t *testing.T) *path { return pathTo(t, keep.Challenges) }
+
+func pathTo(t *testing.T, level keep.LinkLevel) *path {
+	p := &path{rig: newRig(t), dead: map[*Link]bool{}}
+	p.level = level
+	p.accept(progressFrame(keep.Idle))
 	p.run(settleAfter, nil)
 	return p
 }
@@ -104,6 +109,28 @@ func TestRepeatedFailureFallsBackToSmallPackets(t *testing.T) {
 	p.loseLink()
 	if !p.loseLink().hasSmallPackets {
 		t.Error("a candidate is trusted again right after one has failed")
+	}
+}
+
+func TestSessionsAreSpreadOverNoMoreThanMaxLinks(t *testing.T) {
+	for _, most := range []int{DefaultMaxLinks, 50} {
+		p := newPath(t)
+		p.MaxLinks = most
+		for range 100 {
+			p.Admit(new(socket), netip.AddrPort{}, Entry{}, 0)
+			p.answer(keep.OK + frame(keep.KindState, "state") + progressFrame(keep.Idle))
+		}
+		p.loseLink()
+		p.loseLink()
+		used := 0
+		for _, k := range p.links.all {
+			if len(k.streams) > 0 {
+				used++
+			}
+		}
+		if used != most {
+			t.Errorf("%d links have sessions, want %d", used, most)
+		}
 	}
 }
 

@@ -97,9 +97,8 @@ const (
 
 // Limits of the number of links and dials.
 const (
-	// linksPerKeyMax is how many links may carry the sessions of one linkKey. Each has at most one spare and one
-	// candidate, which is its own or that of its spare.
-	linksPerKeyMax = 16
+	// DefaultMaxLinks is the default of Pool.MaxLinks.
+	DefaultMaxLinks = 16
 	// formerLinksMax is how often in a row a stream may begin to migrate. Each attempt keeps a link open.
 	formerLinksMax = 8
 	// settleAfter is how long a link must work before it counts as sound.

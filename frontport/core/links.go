@@ -81,7 +81,7 @@ func (set *links) pause() { set.pausedUntil = set.pool.Now + DialPause }
 
 // room returns how many more links may carry the sessions of a key.
 func (set *links) room(key linkKey) int {
-	left := linksPerKeyMax
+	left := set.pool.MaxLinks
 	for _, k := range set.all {
 		if k.key == key && !k.isClosed && !k.watch.isSpare && !k.watch.isFormer && !k.watch.isReplaced {
 			left--

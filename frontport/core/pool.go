@@ -17,6 +17,9 @@ type Pool struct {
 	Now      time.Duration
 	Timeouts Timeouts
 	Waiters  Waiters
+	// MaxLinks is how many links may carry the sessions of one linkKey. Each has at most one spare and one candidate,
+	// which is its own or that of its spare.
+	MaxLinks int
 	// Unavailable is for how long the primary has said that it does not serve, or 0.
 	Unavailable time.Duration
 	// HeardAt is when the primary last sent something on a shared link. Only the pool sets it.
@@ -53,7 +56,7 @@ type Pool struct {
 
 // NewPool returns an empty pool for the primary that the sentinels know by name.
 func NewPool(shell Shell, name string) *Pool {
-	p := &Pool{shell: shell, name: name}
+	p := &Pool{MaxLinks: DefaultMaxLinks, shell: shell, name: name}
 	p.links = links{pool: p, open: map[linkKey]*Link{}, failed: map[linkKey]uint64{}}
 	p.watcher.pool, p.mover.pool = p, p
 	return p

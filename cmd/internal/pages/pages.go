@@ -141,6 +141,8 @@ func frontOptions() manual.Section {
 		option("--prefer-learned", "", "At a start, ask the learned sentinels at once, and stay with their fleet even if "+
 			"--sentinels leads to another."),
 		option("--maxclients", "<n>", "Maximum number of clients, waiting ones included (10000)."),
+		option("--max-links", "<n>", "Over how many links the kept sessions of one link may be spread if it keeps failing "+
+			"(16). Raise it if a filter drops the packets of several clients at a time."),
 		option("--io-threads", "<n>", "Number of threads that forward, also for kept sessions (1)."),
 		option("--keep-sessions", "", "Carry the clients' sessions to the next primary, instead of closing them."),
 		option("--drain-milliseconds", "<ms>", "On SIGTERM or SIGINT, end each connection between two requests, "+

@@ -35,6 +35,7 @@ const (
 	frontDrainMax   = time.Hour
 	frontThreadsMax = 128
 	frontClientsMax = 1 << 20
+	frontLinksMax   = 1024
 	sentinelPort    = "26379"
 )
 
@@ -53,7 +54,7 @@ type frontArgs struct {
 	sentinels, name, bind, user  string
 	waiters                      string
 	port, waitMs, drainMs        int
-	lingerMs                     int
+	lingerMs, maxLinks           int
 	maxClients, threads          int
 	tls, keepSessions, waitIsSet bool
 	prefersLearned               bool
@@ -80,6 +81,7 @@ func (a *frontArgs) flags() []cli.Flag {
 		&cli.StringFlag{Name: "wait-out-outages", Destination: &a.waiters},
 		&cli.IntFlag{Name: "linger-milliseconds", Destination: &a.lingerMs},
 		&cli.IntFlag{Name: "maxclients", Value: 10000, Destination: &a.maxClients},
+		&cli.IntFlag{Name: "max-links", Value: core.DefaultMaxLinks, Destination: &a.maxLinks},
 		&cli.IntFlag{Name: "io-threads", Value: 1, Destination: &a.threads},
 		&cli.StringFlag{Name: "sentinel-user", Destination: &a.user},
 		&cli.BoolFlag{Name: "keep-sessions", Destination: &a.keepSessions},
@@ -110,6 +112,8 @@ func (a *frontArgs) parse(args []string, password string) (o frontport.Options, 
 		return o, errors.New("--cacert, --cert and --key need --tls")
 	case a.tls && a.keepSessions && (a.certs.Cert == "" || a.certs.Key == ""):
 		return o, errors.New("--keep-sessions ends the clients' TLS here, so --tls needs --cert and --key")
+	case a.maxLinks < core.DefaultMaxLinks || a.maxLinks > frontLinksMax:
+		return o, fmt.Errorf("--max-links takes a number from %d to %d", core.DefaultMaxLinks, frontLinksMax)
 	}
 	if err := errors.Join(a.parseUnixPerm(), inRange("port", cmp.Or(a.port, 1), 65535),
 		inRange("io-threads", a.threads, frontThreadsMax),
@@ -127,6 +131,7 @@ func (a *frontArgs) parse(args []string, password string) (o frontport.Options, 
 	o.User = a.user
 	o.PrefersLearned = a.prefersLearned
 	o.MaxClients = a.maxClients
+	o.MaxLinks = a.maxLinks
 	o.Threads = a.threads
 	o.KeepSessions = a.keepSessions
 	o.Wait = time.Duration(a.waitMs) * time.Millisecond

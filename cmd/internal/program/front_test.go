@@ -27,6 +27,7 @@ func TestFrontRefusesBadOptions(t *testing.T) {
 		valid + "--io-threads 0":           "--io-threads takes",
 		valid + "--linger-milliseconds -1": "--linger-milliseconds takes",
 		valid + "--drain-milliseconds -1":  "--drain-milliseconds takes",
+		valid + "--max-links 15":           "--max-links takes a number from 16 to 1024",
 		valid + "--maxclients -1":          "--maxclients takes",
 		valid + "--sentinels a:1,,b":       `"" is no host:port`,
 		valid + "--sentinels a:x":          `"a:x" is no host:port`,
