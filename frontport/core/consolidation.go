@@ -13,7 +13,7 @@ import (
 // consolidate takes the next step in that direction for k.
 func (set *links) consolidate(k *Link) {
 	w, shared := &k.watch, set.open[k.key]
-	if (shared == k || w.isSpare) && k.hasSmallPackets && w.name != 0 && w.isHealthy() {
+	if (shared == k || w.isSpare) && k.hasSmallPackets && w.name != 0 && w.isHealthy() && !set.isRefuted(k) {
 		set.tryFullSize(k)
 		return
 	}
@@ -40,7 +40,7 @@ func (set *links) tryFullSize(k *Link) {
 		k.candidate = set.dial(Dial{From: k.key.entry, Number: k.key.number, IsSpare: true})
 		k.candidate.watch.pads = true
 	case c.hasPassedPadding() && !k.watch.isSpare && set.room(k.key) > 0:
-		k.candidate, c.watch.isSpare = nil, false
+		k.candidate, c.watch.isSpare, c.wasCandidate = nil, false, true
 		set.setApart(k)
 		set.adopt(c)
 	}
@@ -48,6 +48,21 @@ func (set *links) tryFullSize(k *Link) {
 
 // hasPassedPadding reports whether a candidate has carried full-sized packets in both directions.
 func (k *Link) hasPassedPadding() bool { return k.watch.pongs >= mux.PaddingPongs && !k.isClosed }
+
+// refute takes note of the dead link k. A server up to 0.8.0 may answer the padding in small packets, so that it passes
+// on a path that drops large ones. Each new candidate would then cost the sessions another pause.
+func (set *links) refute(k *Link) {
+	p := set.pool
+	if k.wasCandidate && k.level < keep.Challenges && k.watch.heardAt-k.watch.servesSince < refutedWithin {
+		set.refutedUntil = p.Now + refutedFor
+		p.shell.LosesLargePackets()
+	}
+}
+
+// isRefuted reports whether the padding of k's server is not to be believed.
+func (set *links) isRefuted(k *Link) bool {
+	return k.level < keep.Challenges && set.pool.Now < set.refutedUntil
+}
 
 func (k *Link) discardCandidate() {
 	if k.candidate != nil {

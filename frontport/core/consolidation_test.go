@@ -112,6 +112,28 @@ func TestRepeatedFailureFallsBackToSmallPackets(t *testing.T) {
 	}
 }
 
+func TestPaddingOfAnOlderServerIsNotBelievedTwiceInARow(t *testing.T) {
+	for _, c := range []struct {
+		level      keep.LinkLevel
+		worksFor   time.Duration
+		staysSmall bool
+	}{
+		{keep.Migration, refutedWithin / 2, true},
+		{keep.Migration, refutedWithin * 2, false},
+		{keep.Challenges, refutedWithin / 2, false},
+	} {
+		p := pathTo(t, c.level)
+		p.loseLink()
+		p.run(c.worksFor, nil)
+		if p.loseLink().hasSmallPackets != c.staysSmall || p.migratesWithin(refutedFor-time.Second) {
+			t.Errorf("%+v: the session gets the wrong packets", c)
+		}
+		if p.migratesWithin(10*time.Second) != c.staysSmall || p.stream().link.hasSmallPackets {
+			t.Errorf("%+v: the session does not end up with full-sized packets", c)
+		}
+	}
+}
+
 func TestSessionsAreSpreadOverNoMoreThanMaxLinks(t *testing.T) {
 	for _, most := range []int{DefaultMaxLinks, 50} {
 		p := newPath(t)

@@ -105,4 +105,8 @@ const (
 	settleAfter = 2 * time.Second
 	// candidateEvery is how often full-sized packets are tried while a link has small ones.
 	candidateEvery = 3 * time.Second
+	// If a former candidate dies within refutedWithin, and its server's padding proves nothing, none is tried for
+	// refutedFor.
+	refutedWithin = time.Minute
+	refutedFor    = 10 * time.Minute
 )

@@ -36,7 +36,7 @@ type Link struct {
 	candidate *Link
 
 	hasSmallPackets bool
-	// wasCandidate is set if the link has been promoted in place of a spare, having passed full-sized packets.
+	// wasCandidate is set if the link got its sessions because it has passed the padding.
 	wasCandidate bool
 	// isDue is set while the link is in links.due.
 	isDue bool

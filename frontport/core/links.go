@@ -28,6 +28,8 @@ type links struct {
 	// After a failed dial, the links for new sessions wait in postponed until pausedUntil.
 	pausedUntil time.Duration
 	postponed   []*Link
+	// refutedUntil is until when padding is not believed; see refute.
+	refutedUntil time.Duration
 }
 
 // carry opens a stream to the primary for s.

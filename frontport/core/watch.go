@@ -176,6 +176,7 @@ func (w *watch) judge() {
 		w.answeredAt = cmp.Or(w.answeredAt, w.spare.watch.firstPongAt)
 		if w.isProvenDead() && !w.awaitsRepetition() {
 			k.pool.shell.Count(DeadLinks, 1)
+			k.pool.links.refute(k)
 			w.promoteSpare((k.hasSmallPackets || k.wasCandidate) && !w.isSettled())
 		}
 	}
@@ -243,7 +244,7 @@ func (w *watch) promoteSpare(splits bool) {
 	k, spare, set := w.link, w.spare, &w.link.pool.links
 	more := set.room(k.key)
 	w.spare = nil
-	if c := spare.candidate; c != nil && c.hasPassedPadding() && !splits {
+	if c := spare.candidate; c != nil && c.hasPassedPadding() && !splits && !set.isRefuted(k) {
 		spare.candidate, c.wasCandidate = nil, true
 		spare.close()
 		spare = c
