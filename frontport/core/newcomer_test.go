@@ -77,3 +77,16 @@ func TestNewClientThatHasLeftIsServedOnlyOnAHealthyPath(t *testing.T) {
 		})
 	}
 }
+
+func TestWaitForAPrimaryCountsTowardsGivingUp(t *testing.T) {
+	for _, waited := range []time.Duration{0, giveUpMin} {
+		r := newRig(t)
+		r.admitAgain(waited)
+		r.request("a")
+		r.accept(progressFrame(keep.Idle))
+		r.client.hasHungUp = true
+		if got := r.session.hasGivenUp(); got != (waited > 0) {
+			t.Errorf("after a wait of %v, the client has given up: %v", waited, got)
+		}
+	}
+}

@@ -163,7 +163,11 @@ func (s *Session) readClient() {
 		if s.asksNothing(keep.Idle | keep.Listens) {
 			s.busySince = s.pool.Now
 		}
-		if !IsQuit(b) {
+		switch {
+		case IsQuit(b):
+		case s.readAt == 0 && s.search != nil && s.search.isHeld: // It has lain unread while the client waited.
+			s.readAt = s.search.waitsSince
+		default:
 			s.readAt = s.pool.Now
 		}
 		s.requests.mayEndInQuit = endsInQuit(b)
