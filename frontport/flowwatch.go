@@ -89,13 +89,14 @@ func (f *flow) keepAliveQuickly(fd int32, isQuick bool) {
 
 // dropDead closes the pairs whose server cannot be reached any more. It returns how soon it must be called again.
 func (r *relay) dropDead() time.Duration {
-	if len(r.ends) == 0 {
+	if len(r.ends) == 0 && len(r.pendingResets) == 0 {
 		return time.Hour
 	}
 	hasBegun, wait := r.watcher.nextRound()
 	if !hasBegun {
 		return wait
 	}
+	r.sendDueResets()
 	r.port.prober.use(func(t *paths.Table, _ time.Duration) { r.unservedSince = t.UnservedSince() })
 	for _, e := range r.ends {
 		if e.isServer && r.isDead(e) {

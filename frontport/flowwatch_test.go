@@ -123,6 +123,30 @@ func TestClientThatWaitsOutNoOutageIsClosed(t *testing.T) {
 	}
 }
 
+func TestServerLearnsAfterTheOutageThatItsClientIsGone(t *testing.T) {
+	t.Parallel()
+	for name, leaves := range map[string]bool{"it has left": true, "it was closed": false} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			client, server, primary := forwarded(t, false, core.NoWaiters)
+			_ = server.SetKeepAlive(false)         // That would find it out too.
+			_, _ = io.WriteString(server, "reply") // It acknowledges the request.
+			expect(t, client, "reply")
+			healServer, healPrimary := deafen(t, server), deafen(t, primary)
+			if leaves {
+				_ = client.CloseWrite()
+			}
+			expectEnd(t, client)
+			healServer()
+			healPrimary()
+			_ = server.SetDeadline(time.Now().Add(patience))
+			if _, err := server.Read(make([]byte, 1)); err == nil || os.IsTimeout(err) {
+				t.Errorf("the server reads %v", err)
+			}
+		})
+	}
+}
+
 func TestForgottenConnectionIsClosed(t *testing.T) {
 	forEachFlow(t, func(t *testing.T, client, server *net.TCPConn, _ *net.TCPListener) {
 		deafen(t, server)

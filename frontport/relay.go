@@ -64,7 +64,8 @@ type relay struct {
 	port   *port
 	drain  atomic.Pointer[drain]
 
-	ends map[int32]*end
+	ends          map[int32]*end
+	pendingResets []pendingReset
 	// now is when this turn began, and unservedSince is paths.Table.UnservedSince at the last round of the watcher.
 	now, unservedSince time.Duration
 	sweptAt            time.Time
@@ -268,7 +269,15 @@ func (r *relay) watch(one *end) {
 
 // release closes the sockets of a pair, which also takes them out of epoll.
 func (r *relay) release(e *end) {
-	_, _ = unix.Close(int(e.fd)), unix.Close(int(e.peer.fd)) // The descriptors are gone either way.
+	for _, each := range [...]*end{e, e.peer} {
+		if each.IsSuspect() {
+			sockets.DiscardOnClose(each.fd)
+			if r.postponeReset(each) {
+				continue
+			}
+		}
+		_ = unix.Close(int(each.fd)) // The descriptor is gone either way.
+	}
 	if !e.isStandIn && !e.peer.isStandIn {
 		r.port.stats.clients.Add(-1)
 	}
@@ -276,11 +285,6 @@ func (r *relay) release(e *end) {
 
 // drop closes a registered pair and removes it from r.ends.
 func (r *relay) drop(e *end) {
-	for _, each := range [...]*end{e, e.peer} {
-		if each.IsSuspect() {
-			sockets.DiscardOnClose(each.fd)
-		}
-	}
 	r.release(e)
 	delete(r.ends, e.fd)
 	delete(r.ends, e.peer.fd)
@@ -290,6 +294,7 @@ func (r *relay) dropAll() {
 	for _, e := range r.ends {
 		r.drop(e)
 	}
+	r.sendResets(func(pendingReset) bool { return true })
 }
 
 // close closes the relay's pairs and its poller. It must be called only after run and all callers of adopt have

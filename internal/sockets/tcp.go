@@ -122,6 +122,13 @@ func silenceOf(info *unix.TCPInfo) time.Duration {
 	return min(sinceHeard, sinceLost)
 }
 
+// HasDeliveredAll reports whether the peer has acknowledged all data. isShutDown says that a FIN follows it, which the
+// kernel counts as one byte.
+func HasDeliveredAll(fd int32, isShutDown bool) bool {
+	left, err := unix.IoctlGetInt(int(fd), unix.SIOCOUTQ)
+	return err == nil && (left == 0 || left == 1 && isShutDown)
+}
+
 // DiscardOnClose makes closing a socket discard its undelivered bytes, which could otherwise arrive minutes later.
 func DiscardOnClose(fd int32) {
 	_ = unix.SetsockoptLinger(int(fd), unix.SOL_SOCKET, unix.SO_LINGER, &unix.Linger{Onoff: 1}) // Any socket takes it.

@@ -251,6 +251,9 @@ func (t *Table) pauseAfter(address string, p *path) time.Duration {
 // Tally counts the probes of the primary, for Flow.Judge.
 type Tally struct{ connected, failed uint32 }
 
+// HasConnectedSince reports whether a probe has reached the primary since the earlier tally.
+func (t Tally) HasConnectedSince(earlier Tally) bool { return t.connected != earlier.connected }
+
 // Tally returns the present counts.
 func (t *Table) Tally() Tally {
 	if p := t.paths[t.scene.Primary]; p != nil {
