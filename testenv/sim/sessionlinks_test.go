@@ -116,8 +116,13 @@ func TestSplitSessionsShareALinkAgain(t *testing.T) {
 	if len(p.flows) < len(p.clients) {
 		t.Fatalf("%d sessions have %d links", len(p.clients), len(p.flows))
 	}
-	isShared := func() bool { return len(p.flows) == 1 && !p.flows[0].hasSmallPackets }
+	isShared := func() bool { return len(p.flows) == 1 }
 	if !f.Until(10*time.Second, isShared) || p.metrics[core.Moved] > 0 {
 		t.Errorf("%d links remain, and the metrics are %v", len(p.flows), p.metrics)
+	}
+	// These servers link as 0.8.0 does, so their padding is not believed for ten minutes.
+	isFullSized := func() bool { return isShared() && !p.flows[0].hasSmallPackets }
+	if !f.Until(10*time.Minute+10*time.Second, isFullSized) || p.metrics[core.Moved] > 0 {
+		t.Errorf("the packets stay small, or a session has lost its server: %v", p.metrics)
 	}
 }
