@@ -267,7 +267,8 @@ func (r *relay) watch(one *end) {
 	}
 }
 
-// release closes the sockets of a pair, which also takes them out of epoll.
+// release closes the sockets of a pair, which also takes them out of epoll. A suspect one may wait as a pendingReset.
+// Only a registered socket becomes suspect, so any goroutine may release a pair that is not registered yet.
 func (r *relay) release(e *end) {
 	for _, each := range [...]*end{e, e.peer} {
 		if each.IsSuspect() {

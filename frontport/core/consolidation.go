@@ -40,7 +40,9 @@ func (set *links) tryFullSize(k *Link) {
 		k.candidate = set.dial(Dial{From: k.key.entry, Number: k.key.number, IsSpare: true})
 		k.candidate.watch.pads = true
 	case c.hasPassedPadding() && !k.watch.isSpare && set.room(k.key) > 0:
-		k.candidate, c.watch.isSpare, c.wasCandidate = nil, false, true
+		k.candidate = nil
+		c.watch.isSpare = false
+		c.wasCandidate = true
 		set.setApart(k)
 		set.adopt(c)
 	}

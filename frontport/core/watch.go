@@ -245,7 +245,8 @@ func (w *watch) promoteSpare(splits bool) {
 	more := set.room(k.key)
 	w.spare = nil
 	if c := spare.candidate; c != nil && c.hasPassedPadding() && !splits && !set.isRefuted(k) {
-		spare.candidate, c.wasCandidate = nil, true
+		spare.candidate = nil
+		c.wasCandidate = true
 		spare.close()
 		spare = c
 	}
