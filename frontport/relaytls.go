@@ -49,15 +49,24 @@ func (r *relay) encrypt(client, server net.Conn, c *end) error {
 	return nil
 }
 
-// isTLSAlert reports whether b is one alert, such as the close_notify that a client sends as it leaves. TLS 1.3 hides a
-// record's type, so there the length has to tell. It has two bytes, and no request is as short.
+// isTLSAlert reports whether b has only alerts, such as those that a client sends as it leaves. TLS 1.3 hides a
+// record's type, so there the length has to tell. An alert has two bytes, and no request is as short. Java pads each
+// record by 16 bytes, which makes its alerts as long as another client's FLUSHALL.
 func isTLSAlert(b []byte) bool {
 	const (
 		alert       = "\x15\x03"
 		hiddenAlert = "\x17\x03\x03\x00\x13"
-		hiddenBytes = len(hiddenAlert) + 0x13
+		paddedAlert = "\x17\x03\x03\x00\x23"
+		headerBytes = len(hiddenAlert)
 	)
-	return bytes.HasPrefix(b, []byte(alert)) || len(b) == hiddenBytes && bytes.HasPrefix(b, []byte(hiddenAlert))
+	for bytes.HasPrefix(b, []byte(hiddenAlert)) || bytes.HasPrefix(b, []byte(paddedAlert)) {
+		recordBytes := headerBytes + int(b[headerBytes-1])
+		if len(b) <= recordBytes {
+			return len(b) == recordBytes
+		}
+		b = b[recordBytes:]
+	}
+	return bytes.HasPrefix(b, []byte(alert))
 }
 
 func socketPair() (near, far net.Conn, err error) {

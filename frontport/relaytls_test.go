@@ -46,3 +46,26 @@ func TestOnlyTheEndOfTLSIsAnAlert(t *testing.T) {
 		}
 	}
 }
+
+func TestPaddedAlertsAreAlerts(t *testing.T) {
+	// record is as long as Java's, which has a byte for the type, 16 of padding and 16 for authentication.
+	record := func(contentBytes byte) []byte {
+		return append([]byte{0x17, 3, 3, 0, contentBytes + 33}, make([]byte, contentBytes+33)...)
+	}
+	alert, ping := record(2), record(14)
+	for name, c := range map[string]struct {
+		read []byte
+		want bool
+	}{
+		"one alert":              {alert, true},
+		"two alerts":             {slices.Concat(alert, alert), true},
+		"a request":              {ping, false},
+		"a request and an alert": {slices.Concat(ping, alert), false},
+		"an alert and a request": {slices.Concat(alert, ping), false},
+		"part of a record":       {alert[:20], false},
+	} {
+		if isTLSAlert(c.read) != c.want {
+			t.Errorf("%s: want %v", name, c.want)
+		}
+	}
+}
