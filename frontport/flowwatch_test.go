@@ -125,7 +125,15 @@ func TestClientThatWaitsOutNoOutageIsClosed(t *testing.T) {
 
 func TestServerLearnsAfterTheOutageThatItsClientIsGone(t *testing.T) {
 	t.Parallel()
-	for name, leaves := range map[string]bool{"it has left": true, "it was closed": false} {
+	for name, c := range map[string]struct {
+		undelivered string
+		leaves      bool
+	}{
+		"it has left":                  {leaves: true},
+		"it was closed":                {},
+		"it has left with a request":   {undelivered: "request", leaves: true},
+		"it was closed with a request": {undelivered: "request"},
+	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			client, server, primary := forwarded(t, false, core.NoWaiters)
@@ -133,7 +141,8 @@ func TestServerLearnsAfterTheOutageThatItsClientIsGone(t *testing.T) {
 			_, _ = io.WriteString(server, "reply") // It acknowledges the request.
 			expect(t, client, "reply")
 			healServer, healPrimary := deafen(t, server), deafen(t, primary)
-			if leaves {
+			_, _ = io.WriteString(client, c.undelivered)
+			if c.leaves {
 				_ = client.CloseWrite()
 			}
 			expectEnd(t, client)

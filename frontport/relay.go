@@ -272,12 +272,10 @@ func (r *relay) watch(one *end) {
 func (r *relay) release(e *end) {
 	for _, each := range [...]*end{e, e.peer} {
 		if each.IsSuspect() {
-			sockets.DiscardOnClose(each.fd)
-			if r.postponeReset(each) {
-				continue
-			}
+			r.postponeReset(each)
+		} else {
+			_ = unix.Close(int(each.fd)) // The descriptor is gone either way.
 		}
-		_ = unix.Close(int(each.fd)) // The descriptor is gone either way.
 	}
 	if !e.isStandIn && !e.peer.isStandIn {
 		r.port.stats.clients.Add(-1)

@@ -10,28 +10,32 @@ import (
 	"valkey/internal/sockets"
 )
 
-// pendingReset is the server's socket of a pair that has ended in an outage. TCP never repeats a reset, so that waits
+// pendingReset is for the server of a pair that has ended in an outage. TCP never repeats a reset, so that waits
 // until packets pass again. The server would otherwise keep the connection for minutes, and give it jobs if it is
 // blocked.
 type pendingReset struct {
-	fd int32
+	send func()
 	// tally is the primary's as of the end of the pair.
 	tally paths.Tally
 }
 
-// postponeReset takes over the socket of server, unless that has requests to deliver, which only closing it prevents.
-func (r *relay) postponeReset(server *end) (isPostponed bool) {
-	if !sockets.HasDeliveredAll(server.fd, server.peer.ended) {
-		return false
+// postponeReset takes over the socket of server. Its own reset is the surest to pass a firewall. But if it has requests
+// to deliver, only closing it now prevents that.
+func (r *relay) postponeReset(server *end) {
+	fd := server.fd
+	sockets.DiscardOnClose(fd)
+	reset := pendingReset{send: func() { _ = unix.Close(int(fd)) }} // The descriptor is gone either way.
+	if sockets.HasDeliveredAll(fd, server.peer.ended) {
+		_ = unix.EpollCtl(r.epoll, unix.EPOLL_CTL_DEL, int(fd), nil) // It may not be registered.
+	} else {
+		reset.send = sockets.EndpointsOf(fd).Reset
+		_ = unix.Close(int(fd)) // The descriptor is gone either way.
 	}
-	_ = unix.EpollCtl(r.epoll, unix.EPOLL_CTL_DEL, int(server.fd), nil) // It may not be registered.
-	r.port.prober.use(func(t *paths.Table, _ time.Duration) {
-		r.pendingResets = append(r.pendingResets, pendingReset{fd: server.fd, tally: t.Tally()})
-	})
-	return true
+	r.port.prober.use(func(t *paths.Table, _ time.Duration) { reset.tally = t.Tally() })
+	r.pendingResets = append(r.pendingResets, reset)
 }
 
-// sendDueResets closes the sockets since whose end a probe has reached the primary.
+// sendDueResets sends those since whose pair's end a probe has reached the primary.
 func (r *relay) sendDueResets() {
 	if len(r.pendingResets) == 0 {
 		return
@@ -49,7 +53,7 @@ func (r *relay) sendResets(isDue func(pendingReset) bool) {
 		if !isDue(p) {
 			return false
 		}
-		_ = unix.Close(int(p.fd)) // The descriptor is gone either way.
+		p.send()
 		return true
 	})
 }
