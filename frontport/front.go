@@ -66,6 +66,8 @@ type port struct {
 	// id and number, the TCP port for clients or 0, name this process in reports.
 	id     uint64
 	number uint16
+	// hasUnixSocket is set if clients may come that way. With TLS, they all use the front port's certificate.
+	hasUnixSocket bool
 	// started is the origin of the times that the pure cores get.
 	started  time.Time
 	follower *follower
@@ -100,6 +102,7 @@ func Serve(ctx context.Context, o Options, listeners ...net.Listener) error {
 	f.id, f.started = rand.Uint64(), time.Now()
 	for _, l := range listeners {
 		f.number = max(f.number, addressOf(l.Addr()).Port())
+		f.hasUnixSocket = f.hasUnixSocket || isUnix(l.Addr())
 	}
 	f.prober = newProber(ctx, f)
 	f.fitFileLimit()

@@ -47,7 +47,7 @@ func (f *port) readiness(isForAccepting bool) (v web.Verdict) {
 	r := f.follower.route.Load()
 	c := paths.Conditions{
 		IsStopping: f.stopping.Load(), IsFull: f.stats.clients.Load() >= int64(f.options.MaxClients),
-		IsForAccepting: isForAccepting, NoPrimary: r.why,
+		IsForAccepting: isForAccepting, NoPrimary: r.why, IsUnixOnly: f.number == 0,
 	}
 	if d := f.dispatcher; d != nil && !r.isRelayed.Load() {
 		c.KeepsSessions = true

@@ -210,6 +210,7 @@ func (p *prober) ask(probe paths.Probe, words ...string) paths.Outcome {
 	invalid, isInvalid := errors.AsType[x509.CertificateInvalidError](err)
 	_, isUnknown := errors.AsType[x509.UnknownAuthorityError](err)
 	isUnverified := isInvalid || isUnknown
+	hasExpired := isInvalid && invalid.Reason == x509.Expired
 	passesTLSThrough := probe.UsesTLS && p.relays()
 	cause, isUnavailable := strings.CutPrefix(strings.TrimSpace(answer), "+"+outlook.UnavailableWord+" ")
 	switch {
@@ -219,10 +220,9 @@ func (p *prober) ask(probe paths.Probe, words ...string) paths.Outcome {
 		return paths.Outcome{Result: paths.Silent, Cause: err}
 	case errors.Is(err, errNoHandshake) && (passesTLSThrough || p.mayBeFull(probe)):
 		return paths.Outcome{Result: paths.Refusing, Cause: err, IsFull: true}
-	case passesTLSThrough && err != nil && (!isInvalid || invalid.Reason != x509.Expired):
-		// The clients have certificates and authorities of their own.
-	case isUnverified || isAlert(err):
+	case (isUnverified || isAlert(err)) && (!passesTLSThrough || p.port.hasUnixSocket || hasExpired):
 		return paths.Outcome{Result: paths.Distrusted, Cause: err, IsRejected: !isUnverified}
+	case passesTLSThrough && err != nil: // The clients have certificates and authorities of their own.
 	case err != nil:
 		return paths.Outcome{Result: paths.Unreachable, Cause: err}
 	case isUnavailable && cause == outlook.LoadingCause:

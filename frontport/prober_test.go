@@ -13,6 +13,7 @@ import (
 	"valkey/frontend/resp"
 	"valkey/frontport/core"
 	"valkey/frontport/core/paths"
+	"valkey/testenv"
 )
 
 func TestProbeTellsHowAServerAnswers(t *testing.T) {
@@ -83,6 +84,29 @@ func TestServerThatClosesBeforeTheHandshakeIsFullUnlessLinksHaveEnded(t *testing
 		got := newProber(t.Context(), f).try(paths.Probe{Address: server, IsOfPrimary: true, Asks: true, UsesTLS: true})
 		if got.IsFull != c.isFull || got.Result == paths.Serving {
 			t.Errorf("%s: %+v", name, got)
+		}
+	}
+}
+
+func TestCertificatesOfARelayCountOnlyForItsUnixSocket(t *testing.T) {
+	ca, err := testenv.NewAuthority(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	certificate, err := ca.Issue("server", testenv.Identity{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	strict := &tls.Config{Certificates: []tls.Certificate{certificate}, ClientAuth: tls.RequireAnyClientCert}
+	server := serve(t, func(c net.Conn) {
+		_ = tls.Server(c, strict).Handshake()
+		_, _ = io.Copy(io.Discard, c) // Closing with unread input could destroy the alert.
+	}).String()
+	for hasUnixSocket, want := range map[bool]paths.Result{false: paths.Serving, true: paths.Distrusted} {
+		f := &port{options: Options{Log: zerolog.Nop()}, follower: new(follower), hasUnixSocket: hasUnixSocket}
+		f.follower.tls.Store(&tls.Config{InsecureSkipVerify: true})
+		if got := newProber(t.Context(), f).try(paths.Probe{Address: server, Asks: true, UsesTLS: true}); got.Result != want {
+			t.Errorf("with a Unix socket: %v; the outcome is %+v", hasUnixSocket, got)
 		}
 	}
 }

@@ -196,6 +196,21 @@ func TestLinkIsOfNoUseOnceItsCertificateIsRejected(t *testing.T) {
 	}
 }
 
+func TestRejectedCertificateKeepsAllClientsOfAUnixSocketOut(t *testing.T) {
+	for _, admitsAnonymous := range []bool{false, true} {
+		w := newWorld(plain)
+		w.Follow(plain, w.now)
+		w.Due(w.now)
+		w.Record("a", Outcome{
+			Result: Distrusted, Cause: errors.New("bad certificate"), IsRejected: true, AdmitsAnonymous: admitsAnonymous,
+		}, w.now)
+		withPort, without := w.obstacle(Conditions{}), w.obstacle(Conditions{IsUnixOnly: true})
+		if withPort != "" || !strings.Contains(without, "certificate") {
+			t.Errorf("the obstacle is %q with a TCP port, and %q without", withPort, without)
+		}
+	}
+}
+
 func TestNewPrimaryInheritsOnlyTheFailuresOfItsPath(t *testing.T) {
 	for result, want := range map[Result]bool{Distrusted: true, Unreachable: true, Unavailable: false, Refusing: false} {
 		w := newWorld(plain)

@@ -25,13 +25,16 @@ type Conditions struct {
 	// HasSilentLink says that the primary does not answer on a link, or would not on a new one.
 	HasSilentLink bool
 	KeepsSessions bool
+	// IsUnixOnly says that there is no TCP port, so that all clients depend on the front port's own certificates.
+	IsUnixOnly bool
 }
 
 // Obstacle says why a new client cannot be served. The reason is "" if it can. It has only fixed words, whereas the
 // detail may have addresses.
 func (t *Table) Obstacle(c Conditions, timeouts *core.Timeouts, now time.Duration) (reason, detail string) {
 	last, _ := t.Failure()
-	if last.AdmitsAnonymous && !c.IsForAccepting && (c.HasLink || !t.paths[t.scene.Primary].hasFailedClient) {
+	mayServeSome := !c.IsForAccepting && !c.IsUnixOnly // Clients with TLS of their own may do without a certificate.
+	if last.AdmitsAnonymous && mayServeSome && (c.HasLink || !t.paths[t.scene.Primary].hasFailedClient) {
 		last = Outcome{Result: Serving}
 	}
 	switch {
@@ -52,7 +55,7 @@ func (t *Table) Obstacle(c Conditions, timeouts *core.Timeouts, now time.Duratio
 	case last.Result == Unavailable:
 		reason = "the server that is named as the primary does not serve"
 	case c.HasLink && !last.IsRejected && !t.paths[t.scene.Primary].hasFailedClient:
-	case last.Result == Distrusted && (c.KeepsSessions || c.IsForAccepting): // Relayed clients may not verify it.
+	case last.Result == Distrusted && (c.KeepsSessions || !mayServeSome): // Relayed clients may not verify it.
 		reason = "the TLS handshake with the primary fails on a certificate"
 	case last.Result == Silent:
 		reason = "the primary is silent"
