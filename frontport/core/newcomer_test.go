@@ -78,6 +78,38 @@ func TestNewClientThatHasLeftIsServedOnlyOnAHealthyPath(t *testing.T) {
 	}
 }
 
+func TestNewClientThatHasSentAndClosedOutlastsABusyPrimary(t *testing.T) {
+	for name, c := range map[string]struct {
+		waited, busy time.Duration
+		isServed     bool
+	}{
+		"longer than the wait":   {busy: 20 * time.Second, isServed: true},
+		"longer than a failover": {busy: 40 * time.Second},
+		"it has given up":        {waited: giveUpMin, busy: 20 * time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newRig(t)
+			r.Timeouts.Wait, r.Timeouts.BusyFailover = 5*time.Second, 33*time.Second
+			r.connect()
+			r.admitAgain(0)
+			link, server := r.link, r.server
+			r.request("a")
+			r.Now += c.waited
+			r.client.hasHungUp, r.client.readError = true, io.EOF
+			r.session.Serve(true)
+			r.pass(c.busy)
+			if isWaiting := r.session.phase == greeting; isWaiting != c.isServed {
+				t.Fatalf("the session is in phase %d", r.session.phase)
+			}
+			if c.isServed {
+				r.link, server.out = link, nil
+				r.answer(keep.OK + frame(keep.KindState, "state") + progressFrame(keep.Idle))
+				r.expect("", "a")
+			}
+		})
+	}
+}
+
 func TestWaitForAPrimaryCountsTowardsGivingUp(t *testing.T) {
 	for _, waited := range []time.Duration{0, giveUpMin} {
 		r := newRig(t)

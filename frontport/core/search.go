@@ -61,6 +61,14 @@ func (q *search) isOverdue() bool {
 		waited >= s.pool.Timeouts.OutcomeWait
 }
 
+// awaitsBusyPrimary reports whether a handshake goes on beyond the wait. A client that has sent and closed is not
+// trapped, and would never learn of an error.
+func (q *search) awaitsBusyPrimary() bool {
+	s := q.session
+	return !q.isHeld && !q.wasDelayed && s.pool.Now-(q.due-q.wait()) < s.pool.Timeouts.BusyFailover &&
+		s.clientHasLeft() && !s.hasGivenUp()
+}
+
 // restart begins again with another primary.
 func (q *search) restart() {
 	q.endTry()
@@ -253,7 +261,7 @@ func (q *search) tick() {
 	if s.phase == greeting {
 		// A handshake that has begun late in the wait does not keep a client from another front port.
 		isLate := p.Now-(q.due-q.wait()) >= outageMin && q.isOverdue() && !s.waitsOutOutages()
-		if p.Now < q.due && !isLate {
+		if p.Now < q.due && !isLate || q.awaitsBusyPrimary() {
 			return
 		}
 		s.carrier.distrust()
