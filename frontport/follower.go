@@ -174,7 +174,7 @@ func (f *follower) followAccess() {
 	if next == f.access {
 		return
 	}
-	isReload := f.access != nil || f.options.Standby != nil
+	isReload := f.access != nil
 	f.access = next
 	file := fileFor(f.options.Name, next.Sentinels)
 	if file == f.memory.last.file {
@@ -430,7 +430,11 @@ func (f *follower) publish(ctx context.Context) {
 		f.moved(old)
 		f.publishContact()
 	}
-	if next.primary != "" {
-		f.log.Warn().Str("primary", next.primary).Msg("Forwarding to a new primary")
+	if next.primary == "" {
+		return
+	}
+	f.log.Warn().Str("primary", next.primary).Msg("Forwarding to a new primary")
+	if f.options.HasFleet != nil {
+		f.options.HasFleet.Store(true)
 	}
 }

@@ -27,8 +27,10 @@ type Options struct {
 	Renewed *atomic.Pointer[Access]
 	// StateFolders are where the learned sentinels may be kept, the best first.
 	StateFolders []string
-	// PrefersLearned makes a start stay with the learned fleet, as a reload does, wherever the seeds lead.
+	// PrefersLearned makes it stay with the learned fleet wherever the seeds lead, as after a reload.
 	PrefersLearned bool
+	// HasFleet, unless nil, is set once the sentinels have named a primary.
+	HasFleet *atomic.Bool
 
 	// Wait is how long a client may wait for a primary before it is turned away.
 	Wait time.Duration

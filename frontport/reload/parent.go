@@ -34,6 +34,7 @@ func (p *Process) runParent(
 		return err
 	}
 	s := &parent{Process: p, options: o, log: port.Log, settings: o.Settings}
+	port.HasFleet = &p.hasFleet
 	s.current = serveHere(ctx, o, port, listeners)
 	o.Ready()
 	for stopping.Err() == nil && !s.current.hasEnded() {
@@ -58,6 +59,7 @@ func (s *parent) reload(ctx, stopping context.Context, settings Settings) error 
 		s.log.Error().Err(err).Msg("The reload has failed, and has changed nothing")
 		return err
 	}
+	s.hasFleet.Store(true)
 	s.listening.removeFiles(listening)
 	s.listening.close()
 	s.listening = listening

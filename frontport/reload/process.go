@@ -7,6 +7,7 @@ import (
 	"net"
 	"os"
 	"os/signal"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -16,6 +17,8 @@ import (
 const (
 	// childVariable is the environment variable that marks a process started by a reload.
 	childVariable = "VALKEY_FRONT_CHILD"
+	// Its value is asStart while no process has served a fleet, so that the options still decide.
+	asStart, asReload = "start", "1"
 	// channelFD is the descriptor on which a child inherits its channel to the parent.
 	channelFD = 3
 )
@@ -48,6 +51,9 @@ type Process struct {
 	// socketPath and socketPerm describe the Unix socket for clients, if there is one.
 	socketPath string
 	socketPerm os.FileMode
+
+	// hasFleet is set in the parent once any process has had a primary.
+	hasFleet atomic.Bool
 
 	stops, reloads chan os.Signal
 	// program is the path of the executable that a reload starts.
@@ -127,6 +133,7 @@ func (p *Process) Run(ctx context.Context, o Options, port frontport.Options, li
 func (p *Process) runChild(
 	ctx, stopping context.Context, options Options, port frontport.Options, listeners []net.Listener,
 ) error {
+	port.PrefersLearned = port.PrefersLearned || os.Getenv(childVariable) != asStart
 	accepting := make(chan bool, 1)
 	port.Standby = func() bool {
 		if err := p.applyPermissions(); err != nil {

@@ -88,7 +88,11 @@ func (p *Process) startChild(ctx context.Context, s Settings) (*worker, channel,
 	ctx, kill := context.WithCancel(ctx)
 	cmd := exec.CommandContext(ctx, p.program)
 	cmd.Args = slices.Concat(os.Args[:1], s.Args)
-	cmd.Env = append(slices.Clone(s.Env), childVariable+"=1")
+	kind := asStart
+	if p.hasFleet.Load() {
+		kind = asReload
+	}
+	cmd.Env = append(slices.Clone(s.Env), childVariable+"="+kind)
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
 	cmd.ExtraFiles = []*os.File{far}
 	err = near.sendSockets(p.listening)

@@ -3,6 +3,7 @@
 package ha_test
 
 import (
+	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -21,15 +22,23 @@ func (s *service) awaitPage(path, want string) {
 	})
 }
 
+// learnedFile waits until the front port has kept what it has learned.
+func (s *service) learnedFile() string {
+	s.t.Helper()
+	var files []string
+	testenv.Eventually(s.t, testenv.Patience, "the sentinels are kept", func() bool {
+		files, _ = filepath.Glob(filepath.Join(filepath.Dir(s.link), "*.json"))
+		return len(files) == 1
+	})
+	return files[0]
+}
+
 func TestFrontPortOutlivesTheSentinelsOfItsList(t *testing.T) {
 	t.Parallel()
 	f := ha.Start(t, ha.Options{})
 	s := startService(t, f, "--keep-sessions", "--sentinels", f.Sentinels[2].Addr)
 	s.awaitPage("/metrics", "redis_front_sentinels_reached 3")
-	testenv.Eventually(t, testenv.Patience, "the sentinels are kept", func() bool {
-		files, _ := filepath.Glob(filepath.Join(filepath.Dir(s.link), "*.json"))
-		return len(files) == 1
-	})
+	s.learnedFile()
 	s.Kill()
 	if err := f.Kill(syscall.SIGKILL, f.Sentinels[2]); err != nil {
 		t.Fatal(err)
@@ -37,6 +46,26 @@ func TestFrontPortOutlivesTheSentinelsOfItsList(t *testing.T) {
 	s.start()
 	s.awaitPage("/metrics", "redis_front_sentinels_reached 2")
 	s.reload("")
+}
+
+func TestOptionsDecideAtAReloadUntilAFleetHasBeenServed(t *testing.T) {
+	t.Parallel()
+	original, meant := ha.Start(t, ha.Options{}), ha.Start(t, ha.Options{})
+	first := startService(t, original, "--sentinels", original.Sentinels[0].Addr)
+	clone := startService(t, meant, "--sentinels", strings.Replace(meant.Sentinels[0].Addr, "127.0.0.1", "localhost", 1))
+	talk{testenv.Connect(t, clone.addr), t}.play("SET fleet meant => OK")
+	from, to := first.learnedFile(), clone.learnedFile()
+	first.Kill()
+	clone.Kill()
+	if err := os.Rename(from, to); err != nil {
+		t.Fatal(err)
+	}
+	talk{testenv.Connect(t, meant.Sentinels[0].Addr), t}.play("ACL SETUSER default resetpass >secret => OK")
+	clone.spawn()
+	clone.awaitPage("/ready", "NOAUTH")
+	clone.password = "secret"
+	clone.reload("")
+	talk{testenv.Connect(t, clone.addr), t}.play("GET fleet => meant")
 }
 
 func TestStrandedFrontPortIsOnlyAWarning(t *testing.T) {

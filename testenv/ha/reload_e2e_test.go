@@ -54,10 +54,15 @@ func startService(t *testing.T, f *ha.Fleet, more ...string) *service {
 
 func (s *service) start() {
 	s.t.Helper()
+	s.spawn()
+	says(s.t, &ha.Node{Name: "front", Addr: s.addr}, "PONG", "PING")
+}
+
+func (s *service) spawn() {
+	s.t.Helper()
 	cmd := exec.Command(s.link, append([]string{"front"}, s.options...)...)
 	cmd.Env = s.environment()
 	s.Process = testenv.Spawn(s.t, cmd)
-	says(s.t, &ha.Node{Name: "front", Addr: s.addr}, "PONG", "PING")
 }
 
 func (s *service) environment() []string {
