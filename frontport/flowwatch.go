@@ -67,12 +67,13 @@ func (w *flowWatch) look(fd int32, f *flow) (state core.RelayedFlow, isForgotten
 }
 
 // outage returns how long an outage has lasted at least, in which probes have failed for unreachable. An idle
-// connection's silence counts from its last packet, which may precede the outage by keepAliveEvery.
+// connection's silence counts from its last packet. That may precede the outage by keepAliveEvery, or have come within
+// an outage that stops only the packets to the primary.
 func (f *flow) outage(silence, unreachable time.Duration) time.Duration {
 	if f.awaitsAck {
 		return silence
 	}
-	return min(max(silence-keepAliveEvery, unreachable), silence)
+	return max(silence-keepAliveEvery, unreachable)
 }
 
 func (f *flow) keepAliveQuickly(fd int32, isQuick bool) {

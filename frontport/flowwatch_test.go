@@ -174,6 +174,22 @@ func TestConnectionIsGivenUpWithItsClient(t *testing.T) {
 	})
 }
 
+func TestOutageIsDatedByTheConnectionAndByTheProbes(t *testing.T) {
+	for name, c := range map[string]struct {
+		awaitsAck                  bool
+		silence, unreachable, want time.Duration
+	}{
+		"a request is lost":              {awaitsAck: true, silence: 2, unreachable: 60, want: 2},
+		"an idle connection":             {silence: 12, unreachable: 3, want: 7},
+		"messages have come in one half": {silence: 7, unreachable: 20, want: 20},
+	} {
+		f := flow{awaitsAck: c.awaitsAck}
+		if got := f.outage(c.silence*time.Second, c.unreachable*time.Second); got != c.want*time.Second {
+			t.Errorf("%s: %v", name, got)
+		}
+	}
+}
+
 // Quick probes prove a forgotten flow soon, but the kernel would run out of them in a long outage.
 func TestProbesAreQuickExceptInAnOutage(t *testing.T) {
 	t.Parallel()

@@ -14,7 +14,8 @@ type RelayedClient interface {
 type RelayedFlow struct {
 	// Silence is for how long the connection has got no acknowledgement.
 	Silence time.Duration
-	// Outage is the part of that in which new connections have failed too. It is 0 once one has succeeded.
+	// Outage is for how long the primary has been out of reach. It is 0 without silence, and once a new connection has
+	// succeeded.
 	Outage time.Duration
 	// HasPath says that a new connection has succeeded in that silence, and none has failed since.
 	HasPath bool
