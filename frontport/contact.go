@@ -68,8 +68,11 @@ func (f *follower) logMembers(fleet checkin.Fleet) {
 
 // remember keeps the fleet for the next start.
 func (f *follower) remember() {
-	if fleet, isKnown := f.tracker.Memory(); isKnown {
-		f.memory.keep(fleet)
+	switch fleet, isKnown := f.tracker.Memory(); {
+	case fleet != nil:
+		f.memory.keep(&learning{Fleet: *fleet, Lookups: f.tracker.Lookups()})
+	case isKnown:
+		f.memory.keep(nil)
 	}
 }
 

@@ -182,10 +182,11 @@ func (f *follower) followAccess() {
 	}
 	learned := f.memory.load(file)
 	if isReload || f.options.PrefersLearned {
-		f.tracker.Continue(next.Sentinels, learned, f.port.now())
+		f.tracker.Continue(next.Sentinels, learned.Fleet, f.port.now())
 	} else {
-		f.tracker.Start(next.Sentinels, learned, f.port.now())
+		f.tracker.Start(next.Sentinels, learned.Fleet, f.port.now())
 	}
+	f.tracker.Recall(learned.Lookups)
 	f.logged = checkin.Fleet{}
 }
 
@@ -211,6 +212,9 @@ func (f *follower) setSources(addresses []Address) {
 // tend dials missing connections, drops sentinels that do not answer, and polls the others.
 func (f *follower) tend() {
 	f.followAccess()
+	for _, s := range f.sources {
+		f.noteLookup(s)
+	}
 	f.tracker.Tick(f.port.now())
 	f.setSources(f.tracker.Addresses())
 	for _, s := range f.sources {
@@ -260,10 +264,13 @@ func (f *follower) hangUp(s *source) {
 
 // note records why s names no primary, and logs that unless its last poll has failed too.
 func (f *follower) note(s *source, trouble string) {
+	f.noteLookup(s)
 	if f.tracker.Lose(s.Address, trouble, f.port.now()) {
 		f.log.Warn().Stringer("sentinel", s.Address).Str("cause", trouble).Msg("A sentinel does not name the primary")
 	}
 }
+
+func (f *follower) noteLookup(s *source) { f.tracker.Resolve(s.Address, f.names.Addresses(s.String())) }
 
 // ask begins a polling round with s, unless one is under way.
 func (f *follower) ask(s *source) {

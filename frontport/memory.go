@@ -3,6 +3,7 @@ package frontport
 import (
 	"context"
 	"crypto/sha256"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"valkey/frontport/core/discovery"
 	"valkey/internal/vfs"
 	"valkey/protocol/checkin"
 )
@@ -27,6 +29,12 @@ type memory struct {
 	last memo
 	// unwritten has a capacity of 1, and holds the newest memo.
 	unwritten chan memo
+}
+
+// learning is the content of a file. It is a checkin.Roster with one more field, which release 0.8.0 ignores.
+type learning struct {
+	checkin.Fleet
+	Lookups discovery.Lookups `json:"lookups,omitempty"`
 }
 
 // memo is a file's name and content. Without content, there is to be no file.
@@ -43,8 +51,8 @@ func fileFor(name string, seeds []Address) string {
 	return fmt.Sprintf("sentinels-%x.json", sum[:8])
 }
 
-// load returns the fleet in the newest file of that name, or an empty one. Later calls of keep are for that file.
-func (m *memory) load(file string) checkin.Fleet {
+// load returns the content of the newest file of that name, if any. Later calls of keep are for that file.
+func (m *memory) load(file string) (learned learning) {
 	m.last = memo{file: file}
 	path, writtenAt := "", time.Time{}
 	for _, folder := range m.folders {
@@ -54,17 +62,16 @@ func (m *memory) load(file string) checkin.Fleet {
 		}
 	}
 	if path == "" {
-		return checkin.Fleet{}
+		return learning{}
 	}
 	text, err := vfs.ReadFile(vfs.OS{}, path, checkin.BytesMax)
 	m.last.text = string(text)
-	roster, ok := checkin.ParseRoster(m.last.text)
-	if !ok {
+	if _, ok := checkin.ParseRoster(m.last.text); !ok || json.Unmarshal(text, &learned) != nil {
 		m.log.Warn().Err(err).Str("file", path).Msg("The learned sentinels are unreadable; starting from --sentinels")
-	} else {
-		m.log.Info().Str("file", path).Msg("The sentinels that were learned earlier have been read")
+		return learning{}
 	}
-	return roster.Fleet
+	m.log.Info().Str("file", path).Msg("The sentinels that were learned earlier have been read")
+	return learned
 }
 
 // isPrivate reports whether only this user can have written a file, which decides who gets the password.
@@ -73,11 +80,12 @@ func isPrivate(info fs.FileInfo) bool {
 	return ok && int(stat.Uid) == os.Geteuid() && info.Mode().Perm()&0o002 == 0
 }
 
-// keep has the fleet written, or the file removed if it is nil. It never blocks.
-func (m *memory) keep(fleet *checkin.Fleet) {
+// keep has the file written, or removed if learned is nil. It never blocks.
+func (m *memory) keep(learned *learning) {
 	next := memo{file: m.last.file}
-	if fleet != nil {
-		next.text = (&checkin.Roster{Fleet: *fleet}).String()
+	if learned != nil {
+		text, _ := json.Marshal(learned) // Strings and booleans always encode.
+		next.text = string(text)
 	}
 	if next == m.last {
 		return

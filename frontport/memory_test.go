@@ -1,14 +1,18 @@
 package frontport
 
 import (
+	"encoding/json"
 	"errors"
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"testing"
+	"time"
 
 	"github.com/rs/zerolog"
 
+	"valkey/frontport/core/discovery"
 	"valkey/protocol/checkin"
 )
 
@@ -23,8 +27,8 @@ func TestMemoryPassesOverWhatItCannotUse(t *testing.T) {
 		"given up":        func() error { return m.write(memo{file: file}) },
 	} {
 		m.load(file)
-		m.keep(&checkin.Fleet{Group: "outdated"})
-		m.keep(&checkin.Fleet{Group: "g"})
+		m.keep(&learning{Fleet: checkin.Fleet{Group: "outdated"}})
+		m.keep(&learning{Fleet: checkin.Fleet{Group: "g"}})
 		err := m.write(<-m.unwritten)
 		if m.load(fileFor("m", []Address{b, a})).Group != "g" || m.load(fileFor("m", nil)).Group != "" {
 			t.Errorf("the file does not go with the list: %v", err)
@@ -47,8 +51,48 @@ func TestMemoryReadsAReleasedFile(t *testing.T) {
 	want := checkin.Fleet{
 		Group: "g", Members: []checkin.Member{{ID: "i", Address: "c:1"}}, Servers: []string{"s:1"}, UsesTLS: true,
 	}
-	if !reflect.DeepEqual(got, want) {
+	if !reflect.DeepEqual(got, learning{Fleet: want}) {
 		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
+
+func TestMemoryReadsAndWritesLookups(t *testing.T) {
+	const text = `{"group":"g","members":[{"id":"i","address":"c:1"}],"servers":["s:1"],"tls":false,` +
+		`"lookups":{"a:1":["10.0.0.1:1"]}}`
+	m := memory{folders: []string{t.TempDir()}, log: zerolog.Nop(), unwritten: make(chan memo, 1)}
+	if err := m.write(memo{"file", text}); err != nil {
+		t.Fatal(err)
+	}
+	learned := m.load("file")
+	m.keep(&learned)
+	if !slices.Equal(learned.Lookups["a:1"], []string{"10.0.0.1:1"}) || m.last.text != text {
+		t.Errorf("%+v is read, and %s written", learned, m.last.text)
+	}
+}
+
+func TestStartAsksNoLearnedSentinelIfItsNameHasANewAddress(t *testing.T) {
+	for former, want := range map[string]string{"127.0.0.1": "learned", "192.0.2.1": "-MASTERDOWN"} {
+		primary, member := echo(t, "learned"), &sentinel{}
+		member.name(primary)
+		seed := Address{Host: "localhost", Port: gone(t).Port}
+		text, err := json.Marshal(learning{
+			Fleet: checkin.Fleet{
+				Group: "g", Members: []checkin.Member{{ID: "i", Address: serve(t, member.handle).String()}},
+				Servers: []string{primary.String()},
+			},
+			Lookups: discovery.Lookups{seed.String(): {Address{Host: former, Port: seed.Port}.String()}},
+		})
+		l, folder := listen(t), t.TempDir()
+		start(t, l, primary, func(o *Options) {
+			o.StateFolders, o.Sentinels = []string{folder}, []Address{seed}
+			if want != "learned" {
+				o.Wait = time.Second
+			}
+			if err := errors.Join(err, writeShared(folder, memo{fileFor(o.Name, o.Sentinels), string(text)})); err != nil {
+				t.Fatal(err)
+			}
+		})
+		expect(t, connect(t, l), want)
 	}
 }
 

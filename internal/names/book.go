@@ -60,6 +60,16 @@ func (l *lookup) hasAnswer() bool {
 	return l.err == nil || isDNS && failure.IsNotFound
 }
 
+// Addresses returns the ip:ports in the last answer for a host:port, or nil. The caller must not change them.
+func (b *Book) Addresses(address string) []string {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if e := b.entries[address]; e != nil && e.answered != nil {
+		return e.answered.addresses
+	}
+	return nil
+}
+
 // lookUp returns a running lookup of the name in address.
 func (b *Book) lookUp(d Dialer, address string, learn bool) *lookup {
 	b.mu.Lock()

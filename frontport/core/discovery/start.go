@@ -23,7 +23,9 @@ func (t *Tracker) weighMemory(now time.Duration) {
 	// A few addresses pass to another fleet by chance, but a name may have been pointed at the first sentinel of a new
 	// one. A wrong guess would misdirect writes, so neither fleet is then served until more seeds answer.
 	isRepointed := func(s *source) bool { return answers(s) && !confirms(s) && !hosts.IsAddress(s.Host) }
-	areStrays := open == 0 && !slices.ContainsFunc(t.sources, isRepointed)
+	// A name that has been pointed elsewhere leads somewhere, even if nobody names a primary there yet.
+	unsettled := open + count(t.sources, func(s *source) bool { return !s.answers() && s.hasNewAddress(t.learned) })
+	areStrays := unsettled == 0 && !slices.ContainsFunc(t.sources, isRepointed)
 	switch {
 	case opposing > agreeing+open && 2*opposing >= len(g.seeds):
 		t.givenUp, t.learned = t.learned, nil
@@ -32,7 +34,7 @@ func (t *Tracker) weighMemory(now time.Duration) {
 	case t.usesMemory && !t.hasAskedAgain && agreeing == 0 && t.hasLateAnswer():
 		t.askSeedsAgain(now)
 	case t.usesMemory:
-	case agreeing >= opposing+open, agreeing > opposing && now-g.beganAt >= startMax, areStrays:
+	case agreeing >= opposing+unsettled, agreeing > opposing && now-g.beganAt >= startMax, areStrays:
 		t.usesMemory = true
 		*g = group{seeds: g.seeds, fleet: *t.learned, beganAt: now}
 		// A copy of a fleet may have the same ids, so only the seed knows where its members are.

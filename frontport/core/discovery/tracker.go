@@ -107,7 +107,11 @@ func (t *Tracker) Primary() string { return t.primary }
 func (t *Tracker) Troubles() string {
 	var all []string
 	for _, s := range t.sources {
-		all = append(all, "sentinel "+s.String()+": "+cmp.Or(s.view.trouble, "is not known to watch this fleet"))
+		trouble := cmp.Or(s.view.trouble, "is not known to watch this fleet")
+		if t.learned != nil && !t.usesMemory && s.hasNewAddress(t.learned) {
+			trouble += " (its name has a new address, so the learned sentinels are not asked)"
+		}
+		all = append(all, "sentinel "+s.String()+": "+trouble)
 	}
 	return strings.Join(all, "; ")
 }

@@ -20,6 +20,9 @@ type world struct {
 	// denials are the errors of the addresses that are not just silent.
 	denials map[Address]string
 	learned checkin.Fleet
+	// names has the digit that each name leads to, and lookups what was kept of that.
+	names   map[Address]rune
+	lookups Lookups
 }
 
 func place(digit rune) Address {
@@ -41,12 +44,13 @@ func newWorld(t *testing.T, seeds string) *world {
 
 func (w *world) restart() {
 	if fleet, isKnown := w.Memory(); fleet != nil {
-		w.learned = *fleet
+		w.learned, w.lookups = *fleet, w.Lookups()
 	} else if isKnown {
 		w.learned = checkin.Fleet{}
 	}
 	w.Tracker = Tracker{}
 	w.Start(w.seeds, w.learned, w.now)
+	w.Recall(w.lookups)
 }
 
 func (w *world) reload() {
@@ -96,6 +100,9 @@ func (w *world) follows(want string) {
 }
 
 func (w *world) ask(at Address) {
+	if digit, ok := w.names[at]; ok {
+		w.Resolve(at, []string{place(digit).String()})
+	}
 	if answer, runs := w.running[at]; runs {
 		w.Hear(at, answer, w.now)
 	} else {
@@ -271,6 +278,38 @@ func TestNameThatDeniesTheLoginLeadsSomewhere(t *testing.T) {
 			w.restart()
 			w.follows(want)
 		}
+	}
+}
+
+func TestNameWithANewAddressLeadsSomewhere(t *testing.T) {
+	for name, c := range map[string]struct {
+		to   rune
+		want string
+	}{
+		"its former address": {'1', "a"},
+		"a member":           {'5', "a"},
+		"no address":         {0, "a"},
+		"a new address":      {'9', ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t, "p")
+			w.names = map[Address]rune{place('p'): '1'}
+			w.run("g", "p5", "a", 1)
+			w.follows("a")
+			w.stop("p")
+			w.run("g", "567", "a", 1)
+			w.follows("a")
+			clear(w.names)
+			if c.to != 0 {
+				w.names[place('p')] = c.to
+			}
+			for range 2 { // The first start must not make the new address the known one.
+				w.restart()
+				w.follows(c.want)
+			}
+			w.run("other", "p", "x", 0)
+			w.follows(cmp.Or(c.want, "x"))
+		})
 	}
 }
 
