@@ -123,6 +123,14 @@ func TestClientThatWaitsOutNoOutageIsClosed(t *testing.T) {
 	}
 }
 
+func takesPortRange(conn net.Conn) (takes bool) {
+	onSocket(conn, func(fd int32) {
+		_, err := unix.GetsockoptInt(int(fd), unix.IPPROTO_IP, unix.IP_LOCAL_PORT_RANGE)
+		takes = err == nil
+	})
+	return takes
+}
+
 func TestServerLearnsAfterTheOutageThatItsClientIsGone(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -137,6 +145,9 @@ func TestServerLearnsAfterTheOutageThatItsClientIsGone(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			client, server, primary := forwarded(t, false, core.NoWaiters)
+			if c.undelivered != "" && !takesPortRange(server) {
+				t.Skip("before Linux 6.3, any other connection with the same source port prevents the reset")
+			}
 			_ = server.SetKeepAlive(false)         // That would find it out too.
 			_, _ = io.WriteString(server, "reply") // It acknowledges the request.
 			expect(t, client, "reply")

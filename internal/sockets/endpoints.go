@@ -30,7 +30,28 @@ func (e Endpoints) Reset() {
 	}
 	defer unix.Close(fd) //nolint:errcheck // The descriptor is gone either way.
 	DiscardOnClose(int32(fd))
-	if unix.Bind(fd, e.local) == nil { // This fails if another connection has the port.
+	if bindShared(fd, e.local) == nil {
 		_ = unix.Connect(fd, e.remote) // The SYN has left by the time that this reports EINPROGRESS.
 	}
+}
+
+// bindShared gives a socket its source address. A plain bind fails if a connection to any other peer has that port. So
+// from Linux 6.3 on, the port is left to connect, with a range that has no other.
+func bindShared(fd int, local unix.Sockaddr) error {
+	var port *int
+	switch a := local.(type) {
+	case *unix.SockaddrInet4:
+		a = new(*a)
+		local, port = a, &a.Port
+	case *unix.SockaddrInet6:
+		a = new(*a)
+		local, port = a, &a.Port
+	default:
+		return unix.EAFNOSUPPORT
+	}
+	if unix.SetsockoptInt(fd, unix.IPPROTO_IP, unix.IP_LOCAL_PORT_RANGE, *port<<16|*port) == nil &&
+		unix.SetsockoptInt(fd, unix.IPPROTO_IP, unix.IP_BIND_ADDRESS_NO_PORT, 1) == nil {
+		*port = 0
+	}
+	return unix.Bind(fd, local)
 }
