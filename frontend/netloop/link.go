@@ -38,8 +38,9 @@ type link struct {
 	// isReplaced is set once a stream has migrated away. The link then carries nothing, and only holds the other streams
 	// until they follow or its socket closes.
 	isReplaced bool
-	// isCutOff is the value of Conn.IsCutOff for the link's streams.
-	isCutOff atomic.Bool
+	replacedAt time.Duration
+	// isCutOff and isSilent are the values of Conn.IsCutOff and Conn.IsSilent for the link's streams.
+	isCutOff, isSilent atomic.Bool
 }
 
 // link returns the link that c implements, or nil for an ordinary connection.
@@ -104,6 +105,7 @@ func (l *Loop) readLink(k *link) {
 	if k.responder.Hear(&k.outbox, time.Duration(l.turnBegan.Load())) {
 		l.queueLink(k)
 	}
+	k.noteReturn()
 	piece := l.linkInput[:l.read(k.conn, l.linkInput)]
 	// A frame can fill the current batch of requests and so make it run. That may close any connection, including this
 	// link.
@@ -181,10 +183,18 @@ func (l *Loop) takeAnswer(k *link, f *mux.Frame) {
 	if !k.responder.TakeAnswer(f) {
 		return
 	}
+	k.noteReturn()
 	for _, id := range slices.Sorted(maps.Keys(k.streams)) { // Clients that have connected earlier go first.
 		if s := k.streams[id]; s != nil {
 			l.releaseHeld(s)
 		}
+	}
+}
+
+// noteReturn is due before input runs, so that no session is closed as absent for the replies to it.
+func (k *link) noteReturn() {
+	if k.isSilent.Load() && !k.isReplaced && !k.responder.HoldsInput() {
+		k.isSilent.Store(false)
 	}
 }
 
@@ -210,7 +220,11 @@ func (l *Loop) namedLink(name uint64) *link {
 
 // watchLink sends the link a pong if one is due. Silence ends a link no sooner than it would an ordinary connection.
 func (l *Loop) watchLink(k *link) {
-	if k.conn.flow.Closed() || k.isReplaced {
+	if k.conn.flow.Closed() {
+		return
+	}
+	if k.isReplaced { // The front port has been heard on another link, and the remaining streams are about to follow.
+		k.isSilent.Store(l.now-k.replacedAt >= k.responder.Unreachable())
 		return
 	}
 	if k.responder.Sweep(&k.outbox, l.now) {
@@ -219,6 +233,7 @@ func (l *Loop) watchLink(k *link) {
 	unacknowledged, _ := sockets.Unacknowledged(k.conn.fd)
 	k.responder.Delay = sockets.Delay(k.conn.fd)
 	k.isCutOff.Store(k.responder.IsCutOff(unacknowledged))
+	k.isSilent.Store(k.isCutOff.Load())
 	if k.responder.IsDead(&k.outbox, unacknowledged, time.Duration(l.server.keepAlive.Load())) {
 		l.dropBrokenLink(k, mux.ErrSilent)
 	}

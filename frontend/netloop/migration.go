@@ -50,8 +50,9 @@ func (k *link) recall() {
 	if k.isReplaced {
 		return
 	}
-	k.isReplaced = true
+	k.isReplaced, k.replacedAt = true, k.conn.loop.now
 	k.isCutOff.Store(true)
+	k.isSilent.Store(false)
 	k.conn.source.Store(nil)
 	accounts := make([]*mux.Stream, 0, len(k.streams))
 	for _, s := range k.streams {

@@ -53,6 +53,9 @@ func (c *Conn) IsStream() bool { return c.stream != nil }
 // goroutine may call it.
 func (c *Conn) IsCutOff() bool { return c.stream != nil && c.stream.link.Load().isCutOff.Load() }
 
+// IsSilent is IsCutOff, but false from the moment that the front port is back, before any of its requests run.
+func (c *Conn) IsSilent() bool { return c.stream != nil && c.stream.link.Load().isSilent.Load() }
+
 // Confirmed returns, for a multiplexed connection, how many of its session's recovery points the front port has
 // confirmed with mux.KindConfirm, or 0. Any goroutine may call it.
 func (c *Conn) Confirmed() uint32 { return c.stream.confirmed.Load() }

@@ -9,7 +9,8 @@ import (
 )
 
 // This file applies the rule of package absence to a Front's clients. A client is absent from the first
-// [Front.ReviewAbsence] that finds it cut off, until the first that does not.
+// [Front.ReviewAbsence] that finds its link silent, until that has ended. It is never closed after its return, so
+// whatever closes absent clients between two reviews calls noteReturn first.
 
 // absentee is what is known of an absent client.
 type absentee struct {
@@ -88,7 +89,7 @@ func (f *Front) ReviewAbsence() {
 	all.reviewedMs = f.Now()
 	seats := absence.Seats{Max: int(f.Config.Maxclients), Taken: f.unusedReserve()}
 	for c := range f.Clients.All {
-		f.setAbsent(c, f.mayBeAbsent(c) && c.IsCutOff())
+		f.setAbsent(c, f.mayBeAbsent(c) && c.isSilent())
 		if c.CloseASAP || c.IsGuest || c.absent == nil && c.CreatedMs > settledMs {
 			continue
 		}
@@ -108,6 +109,17 @@ func (f *Front) mayBeAbsent(c *Client) bool {
 	return f.Config.EvictAbsentClients && !c.IsGuest && c.Replica == nil
 }
 
+func (c *Client) isSilent() bool {
+	link, ok := c.Link.(cutOffReporter)
+	return ok && link.IsSilent()
+}
+
+func (f *Front) noteReturn(c *Client) {
+	if c.absent != nil && !c.isSilent() {
+		f.setAbsent(c, false)
+	}
+}
+
 // unusedReserve is how many places of maxclients-reserved are free.
 func (f *Front) unusedReserve() int {
 	if !f.Config.PrioritySubnets.Any() {
@@ -121,6 +133,9 @@ func (f *Front) LimitAbsentMemory(countedBytes int) {
 	m := absence.Memory{MaxBytes: int(f.Config.Maxmemory), CountedBytes: countedBytes, SharedBytes: f.sharedBytes()}
 	if m.Tolerates(f.memory.absent.pile) {
 		return
+	}
+	for c := range f.Clients.All {
+		f.noteReturn(c)
 	}
 	for _, s := range m.Victims(f.absentSessions()) {
 		f.evictAbsent(f.Clients.ByID(s.ID), "maxmemory")

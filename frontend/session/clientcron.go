@@ -28,6 +28,7 @@ const clientsPerTickMin = 5
 
 func (f *Front) clientCron(c *Client) {
 	now := f.Now()
+	f.noteReturn(c)
 	// A just-unblocked client is not idle, though its reply may be unsent. Nor is one whose reply may be stuck on a link,
 	// but an absent one shows its true idle time until it returns.
 	if c.transfers() || c.Pending() > 0 || c.IsCutOff() && !f.mayBeAbsent(c) {

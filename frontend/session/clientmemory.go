@@ -265,6 +265,7 @@ func (f *Front) EvictClients() {
 	}
 	q := f.memory.queue[:0]
 	for c := range f.Clients.All {
+		f.noteReturn(c)
 		f.AccountMemory(c)
 		if (c.Counted || c.absent != nil) && !c.CloseASAP {
 			q = append(q, c)

@@ -74,7 +74,11 @@ func (c *Client) HasAbandonedWait() bool {
 }
 
 // cutOffReporter is a Link that can tell that its peer is out of reach.
-type cutOffReporter interface{ IsCutOff() bool }
+type cutOffReporter interface {
+	IsCutOff() bool
+	// IsSilent implies IsCutOff, but ends before the requests of a peer that has returned run.
+	IsSilent() bool
+}
 
 // IsCutOff reports whether the client is a kept session whose front port cannot be reached now, and may be gone.
 func (c *Client) IsCutOff() bool {

@@ -17,7 +17,7 @@ type heldInput struct {
 
 // Hold keeps received bytes from the stream's reader if the link of r holds its input, and reports whether it does.
 func (s *Stream) Hold(r *Responder, b []byte) (isHeld bool) {
-	if s.held == nil && !r.holdsInput() {
+	if s.held == nil && !r.HoldsInput() {
 		return false
 	}
 	if s.held == nil {
@@ -39,7 +39,7 @@ func (s *Stream) HoldEnd() (isHeld bool) {
 // is due when Responder.TakeAnswer says so, and after a migration.
 func (s *Stream) Release(r *Responder) (b []byte, hasEnded bool) {
 	held := s.held
-	if held == nil || r.holdsInput() {
+	if held == nil || r.HoldsInput() {
 		return nil, false
 	}
 	s.held = nil

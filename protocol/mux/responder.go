@@ -31,7 +31,7 @@ type Responder struct {
 // Hear records that bytes have arrived. It challenges a link that is cut off, and reports that.
 func (r *Responder) Hear(o *Outbox, now time.Duration) (hasSent bool) {
 	r.heardAt, r.silence = now, 0
-	if !r.holdsInput() || r.isChallenged {
+	if !r.HoldsInput() || r.isChallenged {
 		return false
 	}
 	r.challenge++
@@ -50,7 +50,13 @@ func (r *Responder) TakeAnswer(f *Frame) (isBack bool) {
 	return true
 }
 
-func (r *Responder) holdsInput() bool { return r.isCutOff && r.takesChallenges }
+// Unreachable returns the silence from which the link is cut off.
+func (r *Responder) Unreachable() time.Duration {
+	return cmp.Or(r.last.Unreachable, unpingedMax) + r.Delay
+}
+
+// HoldsInput reports whether requests wait for the answer to a challenge.
+func (r *Responder) HoldsInput() bool { return r.isCutOff && r.takesChallenges }
 
 // Answer handles a frame of KindPing.
 func (r *Responder) Answer(o *Outbox, f *Frame) {
@@ -98,8 +104,8 @@ func (r *Responder) Sweep(o *Outbox, now time.Duration) (hasSent bool) {
 // IsCutOff reports whether the front port may be gone, given how long TCP has had no acknowledgement. It is due after
 // each Sweep. A link stays cut off until its front port has answered a challenge or, if it knows none, is heard again.
 func (r *Responder) IsCutOff(unacknowledged time.Duration) bool {
-	isSilent := max(unacknowledged, r.silence) >= cmp.Or(r.last.Unreachable, unpingedMax)+r.Delay
-	r.isCutOff = isSilent || r.holdsInput()
+	isSilent := max(unacknowledged, r.silence) >= r.Unreachable()
+	r.isCutOff = isSilent || r.HoldsInput()
 	r.isChallenged = r.isChallenged && !isSilent
 	return r.isCutOff
 }

@@ -52,6 +52,25 @@ func TestAbsentClientsGiveWayForMaxmemoryClients(t *testing.T) {
 	}
 }
 
+func TestClientThatHasReturnedIsNotClosedAsAbsent(t *testing.T) {
+	for _, limit := range []string{"maxmemory", "maxmemory-clients"} {
+		for _, isBack := range []bool{false, true} {
+			s := enginetest.New(t, families.All()...)
+			withLinks(s, "far")
+			s.Do("CONFIG", "SET", limit, "10mb")
+			cutOff(s, "far")
+			link(s, "far").isBack, link(s, "far").unsent.Bytes = isBack, 11<<20
+			endRound(s, "far")
+			s.Engine.Lock()
+			s.Engine.Front.LimitAbsentMemory(0)
+			s.Engine.Unlock()
+			if s.Client("far").IsForsaken() == isBack {
+				t.Errorf("%s: it is back: %v, and closed as absent: %v", limit, isBack, isBack)
+			}
+		}
+	}
+}
+
 func TestAbsentClientsLeaveTheReserveFree(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
 	withLinks(s, "far")

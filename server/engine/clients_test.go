@@ -20,6 +20,7 @@ type fakeLink struct {
 	notified int
 	addr     string
 	isCutOff bool
+	isBack   bool
 }
 
 func (l *fakeLink) Notify()                            { l.notified++ }
@@ -29,6 +30,7 @@ func (l *fakeLink) Traffic() uint64                    { return l.traffic }
 func (l *fakeLink) FD() int                            { return 7 }
 func (l *fakeLink) Remote() string                     { return l.addr }
 func (l *fakeLink) Local() string                      { return "127.0.0.1:6379" }
+func (l *fakeLink) IsSilent() bool                     { return l.isCutOff && !l.isBack }
 func (l *fakeLink) IsCutOff() bool                     { return l.isCutOff }
 func (l *fakeLink) IsUnix() bool                       { return false }
 func link(s *enginetest.Server, name string) *fakeLink { return s.Client(name).Link.(*fakeLink) }

@@ -240,6 +240,27 @@ func TestClientListShowsAbsence(t *testing.T) {
 	}
 }
 
+func TestSessionIsNoLongerSilentWhenItsRequestRuns(t *testing.T) {
+	n := newNode(t).serve()
+	k := n.connect()
+	k.send("INCR n").gets(":1")
+	n.silence(k)
+	var link *netloop.Conn
+	n.batch(func() {
+		for c := range n.Engine.Front.Clients.All {
+			link, _ = c.Link.(*netloop.Conn)
+		}
+	})
+	if !link.IsSilent() {
+		t.Fatal("an absent session is not silent")
+	}
+	k.expectPings(time.Hour)
+	k.send("INCR n").gets(":2")
+	if link.IsSilent() {
+		t.Error("it is still silent, and could be closed for its reply")
+	}
+}
+
 func TestTimeoutClosesOnlyAbsentSessionsThatCanRecover(t *testing.T) {
 	for _, isStrict := range []bool{true, false} {
 		n := newNode(t)
