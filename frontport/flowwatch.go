@@ -11,6 +11,8 @@ import (
 const (
 	// watchEvery is the interval at which a flowWatch asks the kernel about the requests that have been sent.
 	watchEvery = 250 * time.Millisecond
+	// probeLag is how long a lost request takes to cause a probe: TCP repeats it, and the next round sees that.
+	probeLag = 2 * watchEvery
 	// idleRounds is over how many of those rounds the questions about idle connections are spread.
 	idleRounds = 8
 	// quickKeepAliveEvery is the pause after an unanswered keepalive. In an outage it is keepAliveEvery, since the kernel
@@ -66,12 +68,12 @@ func (w *flowWatch) look(fd int32, f *flow) (state core.RelayedFlow, isForgotten
 	return state, isForgotten && state.Silence >= w.port.timeouts().Forgotten
 }
 
-// outage returns how long an outage has lasted at least, in which probes have failed for unreachable. An idle
-// connection's silence counts from its last packet. That may precede the outage by keepAliveEvery, or have come within
-// an outage that stops only the packets to the primary.
+// outage returns how long an outage has lasted, in which probes have failed for unreachable. A connection's silence may
+// count from its last packet. That can precede the outage by keepAliveEvery, or have come within an outage that stops
+// only the packets to the primary.
 func (f *flow) outage(silence, unreachable time.Duration) time.Duration {
 	if f.awaitsAck {
-		return silence
+		return min(silence, max(silence-keepAliveEvery, unreachable+probeLag))
 	}
 	return max(silence-keepAliveEvery, unreachable)
 }

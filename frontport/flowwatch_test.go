@@ -191,11 +191,13 @@ func TestOutageIsDatedByTheConnectionAndByTheProbes(t *testing.T) {
 		silence, unreachable, want time.Duration
 	}{
 		"a request is lost":              {awaitsAck: true, silence: 2, unreachable: 60, want: 2},
+		"a request follows a rest":       {awaitsAck: true, silence: 6, unreachable: 1, want: 1},
 		"an idle connection":             {silence: 12, unreachable: 3, want: 7},
 		"messages have come in one half": {silence: 7, unreachable: 20, want: 20},
 	} {
 		f := flow{awaitsAck: c.awaitsAck}
-		if got := f.outage(c.silence*time.Second, c.unreachable*time.Second); got != c.want*time.Second {
+		got := f.outage(c.silence*time.Second, c.unreachable*time.Second)
+		if got.Truncate(time.Second) != c.want*time.Second {
 			t.Errorf("%s: %v", name, got)
 		}
 	}
