@@ -38,6 +38,12 @@ func addressOf(a net.Addr) netip.AddrPort {
 	return netip.AddrPortFrom(mapped.Addr().Unmap(), mapped.Port())
 }
 
+// hasRepeated reports whether the first packet of a new connection was lost.
+func hasRepeated(server net.Conn) (has bool) {
+	onSocket(server, func(fd int32) { has = sockets.HasRepeated(fd) })
+	return has
+}
+
 // dial connects to the primary of r. An error of type resp.Error means that a retry would not help.
 //
 // A server trusts connections from a loopback address: in protected mode, and for the commands that are enabled as

@@ -219,6 +219,9 @@ func (f *port) admit(ctx context.Context, client net.Conn) {
 	err := f.reach(ctx, client, func(r *route, limit time.Duration) (err error) {
 		via = r
 		server, err = f.dial(r.ctx, r, core.Dial{From: entryOf(client)}, min(limit, dialMax))
+		if err == nil && hasRepeated(server) && hasLeft(client) { // TCP's second attempt has just beaten dialMax.
+			return errors.Join(errNoAnswer, server.Close())
+		}
 		return err
 	})
 	if err == nil {
