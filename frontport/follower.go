@@ -174,14 +174,14 @@ func (f *follower) followAccess() {
 	if next == f.access {
 		return
 	}
-	isReload := f.access != nil
+	continues := f.access == nil && f.options.Continues
 	f.access = next
 	file := fileFor(f.options.Name, next.Sentinels)
 	if file == f.memory.last.file {
 		return
 	}
 	learned := f.memory.load(file)
-	if isReload || f.options.PrefersLearned {
+	if continues || f.options.PrefersLearned {
 		f.tracker.Continue(next.Sentinels, learned.Fleet, f.port.now())
 	} else {
 		f.tracker.Start(next.Sentinels, learned.Fleet, f.port.now())

@@ -27,8 +27,10 @@ type Options struct {
 	Renewed *atomic.Pointer[Access]
 	// StateFolders are where the learned sentinels may be kept, the best first.
 	StateFolders []string
-	// PrefersLearned makes it stay with the learned fleet wherever the seeds lead, as after a reload.
+	// PrefersLearned makes it stay with the learned fleet wherever the seeds lead.
 	PrefersLearned bool
+	// Continues does so only for the first seeds, since a former process serves their fleet.
+	Continues bool
 	// HasFleet, unless nil, is set once the sentinels have named a primary.
 	HasFleet *atomic.Bool
 

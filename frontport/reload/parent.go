@@ -54,7 +54,11 @@ func (p *Process) runParent(
 // reload replaces the current worker with a new process. On failure the current worker keeps running.
 func (s *parent) reload(ctx, stopping context.Context, settings Settings) error {
 	s.log.Info().Str("program", s.program).Msg("Reloading")
-	next, listening, err := s.startSuccessor(ctx, stopping, settings)
+	kind := asReload
+	if !s.hasFleet.Load() || s.options.ChangesList != nil && s.options.ChangesList(s.settings, settings) {
+		kind = asStart
+	}
+	next, listening, err := s.startSuccessor(ctx, stopping, settings, kind)
 	if err != nil {
 		s.log.Error().Err(err).Msg("The reload has failed, and has changed nothing")
 		return err

@@ -17,7 +17,7 @@ import (
 const (
 	// childVariable is the environment variable that marks a process started by a reload.
 	childVariable = "VALKEY_FRONT_CHILD"
-	// Its value is asStart while no process has served a fleet, so that the options still decide.
+	// Its value is asStart if no process has served the fleet of the child's list, so that the options decide.
 	asStart, asReload = "start", "1"
 	// channelFD is the descriptor on which a child inherits its channel to the parent.
 	channelFD = 3
@@ -33,6 +33,8 @@ type Options struct {
 	// Access returns the frontport.Access of a later reload's settings. It fails if they change anything else, and this
 	// process then drains.
 	Access func(Settings) (frontport.Access, error)
+	// ChangesList, unless nil, reports whether a reload brings other sentinels, or another name for the primary.
+	ChangesList func(former, next Settings) bool
 	// Socket is the path of the Unix socket that Ask connects to. If it is empty, only SIGUSR2 triggers a reload.
 	Socket string
 	// Ready tells the supervisor that the service is running. A child never calls it.
@@ -133,7 +135,7 @@ func (p *Process) Run(ctx context.Context, o Options, port frontport.Options, li
 func (p *Process) runChild(
 	ctx, stopping context.Context, options Options, port frontport.Options, listeners []net.Listener,
 ) error {
-	port.PrefersLearned = port.PrefersLearned || os.Getenv(childVariable) != asStart
+	port.Continues = os.Getenv(childVariable) != asStart
 	accepting := make(chan bool, 1)
 	port.Standby = func() bool {
 		if err := p.applyPermissions(); err != nil {

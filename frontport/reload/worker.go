@@ -78,8 +78,8 @@ func serveHere(ctx context.Context, options Options, port frontport.Options, lis
 	return w
 }
 
-// startChild starts a worker in a new process. The end of ctx kills it.
-func (p *Process) startChild(ctx context.Context, s Settings) (*worker, channel, error) {
+// startChild starts a worker in a new process. kind is the value of childVariable. The end of ctx kills it.
+func (p *Process) startChild(ctx context.Context, s Settings, kind string) (*worker, channel, error) {
 	near, far, err := newChannel()
 	if err != nil {
 		return nil, channel{}, err
@@ -88,10 +88,6 @@ func (p *Process) startChild(ctx context.Context, s Settings) (*worker, channel,
 	ctx, kill := context.WithCancel(ctx)
 	cmd := exec.CommandContext(ctx, p.program)
 	cmd.Args = slices.Concat(os.Args[:1], s.Args)
-	kind := asStart
-	if p.hasFleet.Load() {
-		kind = asReload
-	}
 	cmd.Env = append(slices.Clone(s.Env), childVariable+"="+kind)
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
 	cmd.ExtraFiles = []*os.File{far}
@@ -115,8 +111,8 @@ func (p *Process) startChild(ctx context.Context, s Settings) (*worker, channel,
 
 // startSuccessor returns a child that waits for the order to accept, and the sockets that it listens on. A child that
 // is not ready in time, or before stopping ends, is killed.
-func (p *Process) startSuccessor(ctx, stopping context.Context, s Settings) (*worker, sockets, error) {
-	w, c, err := p.startChild(ctx, s)
+func (p *Process) startSuccessor(ctx, stopping context.Context, s Settings, kind string) (*worker, sockets, error) {
+	w, c, err := p.startChild(ctx, s, kind)
 	if err != nil {
 		return nil, nil, fmt.Errorf("the new process cannot be started: %w", err)
 	}

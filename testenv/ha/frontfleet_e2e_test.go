@@ -68,6 +68,24 @@ func TestOptionsDecideAtAReloadUntilAFleetHasBeenServed(t *testing.T) {
 	talk{testenv.Connect(t, clone.addr), t}.play("GET fleet => meant")
 }
 
+func TestOptionsDecideAtAReloadWithAListThatWasUsedEarlier(t *testing.T) {
+	t.Parallel()
+	former, meant := ha.Start(t, ha.Options{}), ha.Start(t, ha.Options{})
+	first := startService(t, former, "--sentinels", former.Sentinels[0].Addr)
+	s := startService(t, meant, "--keep-sessions", "--sentinels", meant.Sentinels[0].Addr)
+	earlier := s.connect("SET fleet meant => OK")
+	from, to := first.learnedFile(), s.learnedFile()
+	first.Kill()
+	s.reload("", "--sentinels", strings.Join(meant.SentinelAddrs(), ","))
+	if err := os.Rename(from, to); err != nil {
+		t.Fatal(err)
+	}
+	s.reload("")
+	talk{testenv.Connect(t, s.addr), t}.play("GET fleet => meant")
+	keptFleet{Fleet: meant, t: t}.failOver()
+	earlier.play("GET fleet => meant")
+}
+
 func TestStrandedFrontPortIsOnlyAWarning(t *testing.T) {
 	t.Parallel()
 	f := ha.Start(t, ha.Options{})

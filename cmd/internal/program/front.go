@@ -166,6 +166,16 @@ func (a *frontArgs) accessAfter(s reload.Settings) (frontport.Access, error) {
 	return o.Access, err
 }
 
+// changesList implements reload.Options.ChangesList. Settings that this release cannot read count as no change.
+func changesList(former, next reload.Settings) bool {
+	a, errFormer := new(frontArgs).parse(former.Args[1:], former.Getenv(pages.FrontPassword))
+	b, errNext := new(frontArgs).parse(next.Args[1:], next.Getenv(pages.FrontPassword))
+	byText := func(x, y frontport.Address) int { return strings.Compare(x.String(), y.String()) }
+	slices.SortFunc(a.Sentinels, byText)
+	slices.SortFunc(b.Sentinels, byText)
+	return errFormer == nil && errNext == nil && (a.Name != b.Name || !slices.Equal(a.Sentinels, b.Sentinels))
+}
+
 func (a *frontArgs) parseUnixPerm() error {
 	bits, err := strconv.ParseUint(a.unixPermText, 8, 9)
 	if err != nil {
@@ -275,7 +285,7 @@ func (a *frontArgs) serve(ctx context.Context, o frontport.Options, settings rel
 	shell.FitProcs(o.Threads, nil)
 	return process.Run(ctx, reload.Options{
 		Settings: settings, PasswordVariable: pages.FrontPassword, Access: a.accessAfter, Socket: a.reloadSocket,
-		Ready: func() { shell.TellReady(o.Log, config) },
+		ChangesList: changesList, Ready: func() { shell.TellReady(o.Log, config) },
 	}, o, listeners)
 }
 
