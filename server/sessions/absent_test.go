@@ -140,10 +140,12 @@ func TestIdleAbsentSessionGivesUpItsPlace(t *testing.T) {
 func TestSubscribersOfEarlierLossesKeepNoClientOut(t *testing.T) {
 	n := newNode(t).serve()
 	d := n.direct()
-	earliest := n.subscribe("a")
-	n.silence(earliest)
+	n.silence(n.subscribe("a"))
 	n.pass(time.Second)
-	n.silence(earliest, n.subscribe("b"), n.subscribe("c"), n.subscribe("d"))
+	for _, channel := range []string{"b", "c", "d"} {
+		n.subscribe(channel).expectPings(time.Millisecond)
+	}
+	n.awaitAbsent(4)
 	n.batch(func() { n.Config.Maxclients = 3 })
 	says(t, n.direct().do("PING"), "+PONG")
 	n.pass(2 * absence.Grace)
