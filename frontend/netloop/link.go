@@ -227,11 +227,11 @@ func (l *Loop) watchLink(k *link) {
 		k.isSilent.Store(l.now-k.replacedAt >= k.responder.Unreachable())
 		return
 	}
-	k.responder.Delay, k.responder.Unheard = sockets.Delay(k.conn.fd), sockets.Unheard(k.conn.fd)
 	if k.responder.Sweep(&k.outbox, l.now) {
 		l.queueLink(k)
 	}
 	unacknowledged, _ := sockets.Unacknowledged(k.conn.fd)
+	k.responder.Delay = sockets.Delay(k.conn.fd)
 	k.isCutOff.Store(k.responder.IsCutOff(unacknowledged))
 	k.isSilent.Store(k.isCutOff.Load())
 	if k.responder.IsDead(&k.outbox, unacknowledged, time.Duration(l.server.keepAlive.Load())) {

@@ -25,15 +25,6 @@ func Delay(fd int32) time.Duration {
 	return time.Duration(info.Rtt) * time.Microsecond
 }
 
-// Unheard is the time since a TCP connection has last received data, read or not, or 0 if the kernel does not say.
-func Unheard(fd int32) time.Duration {
-	info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO)
-	if err != nil {
-		return 0
-	}
-	return time.Duration(info.Last_data_recv) * time.Millisecond
-}
-
 // SendRate is how many bytes a TCP connection may send in a second, or 0 if the kernel does not say.
 func SendRate(fd int32) uint64 {
 	info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO)

@@ -114,35 +114,6 @@ func TestInputOfACutOffLinkWaitsForTheAnswerToTheLastChallenge(t *testing.T) {
 	}
 }
 
-func TestBusyTimeCountsAsSilenceOnlyIfTheKernelGotNothing(t *testing.T) {
-	const busy, sweep = 900 * time.Millisecond, 100 * time.Millisecond
-	for name, c := range map[string]struct {
-		unheard           time.Duration
-		isHeard, isCutOff bool
-	}{
-		"pings have arrived":   {unheard: sweep},
-		"its buffer was full":  {unheard: time.Second, isHeard: true},
-		"nothing has come yet": {unheard: time.Second, isCutOff: true},
-	} {
-		var r mux.Responder
-		var front, o mux.Outbox
-		front.Ping(mux.Ping{Name: 7, Period: 250 * time.Millisecond, Unreachable: time.Second})
-		r.Answer(&o, frameOf(t, drain(&front)))
-		r.Unheard = c.unheard
-		r.Sweep(&o, busy)
-		if r.IsCutOff(0) {
-			t.Errorf("%s: the link is cut off before the server has looked", name)
-		}
-		if c.isHeard {
-			r.Hear(&o, busy)
-		}
-		r.Sweep(&o, busy+sweep)
-		if r.IsCutOff(0) != c.isCutOff {
-			t.Errorf("%s: want %v", name, c.isCutOff)
-		}
-	}
-}
-
 func TestPaddingIsAnsweredAllAtOnce(t *testing.T) {
 	var r mux.Responder
 	var front, server mux.Outbox

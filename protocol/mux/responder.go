@@ -11,13 +11,11 @@ import (
 type Responder struct {
 	// Delay is the link's present round trip. A congested path may be silent for that long without losing a packet.
 	Delay time.Duration
-	// Unheard is the time since the kernel has last received bytes, or 0 if it does not say.
-	Unheard time.Duration
 
 	last             Ping
 	heardAt, sweptAt time.Duration
 	// silence is the time since bytes have arrived, and sincePong that since a pong was sent. Both leave out the time for
-	// which the server has not looked, unless Unheard shows that nothing came.
+	// which the server has not looked.
 	silence, sincePong time.Duration
 	// owedPongs counts the pings of a padding, which are answered together.
 	owedPongs int
@@ -96,9 +94,6 @@ func (r *Responder) Sweep(o *Outbox, now time.Duration) (hasSent bool) {
 	}
 	r.sincePong += step
 	r.silence += min(step, now-r.heardAt)
-	if r.silence >= r.last.Period+r.Delay { // Until then, a busy server's full buffer may be what has kept bytes out.
-		r.silence = max(r.silence, r.Unheard)
-	}
 	if o.Len() > pongBacklogMax || r.sincePong < r.last.Period {
 		return false
 	}
