@@ -136,16 +136,18 @@ func TestServerLearnsAfterTheOutageThatItsClientIsGone(t *testing.T) {
 	for name, c := range map[string]struct {
 		undelivered string
 		leaves      bool
+		losesReset  bool
 	}{
 		"it has left":                  {leaves: true},
 		"it was closed":                {},
+		"the first reset is lost":      {leaves: true, losesReset: true},
 		"it has left with a request":   {undelivered: "request", leaves: true},
 		"it was closed with a request": {undelivered: "request"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			client, server, primary := forwarded(t, false, core.NoWaiters)
-			if c.undelivered != "" && !takesPortRange(server) {
+			if (c.undelivered != "" || c.losesReset) && !takesPortRange(server) {
 				t.Skip("before Linux 6.3, any other connection with the same source port prevents the reset")
 			}
 			_ = server.SetKeepAlive(false)         // That would find it out too.
@@ -157,6 +159,11 @@ func TestServerLearnsAfterTheOutageThatItsClientIsGone(t *testing.T) {
 				_ = client.CloseWrite()
 			}
 			expectEnd(t, client)
+			if c.losesReset {
+				healPrimary()
+				accept(t, primary) // The first reset follows this probe within a round.
+				<-time.After(3 * watchEvery)
+			}
 			healServer()
 			healPrimary()
 			_ = server.SetDeadline(time.Now().Add(patience))

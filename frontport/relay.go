@@ -293,7 +293,7 @@ func (r *relay) dropAll() {
 	for _, e := range r.ends {
 		r.drop(e)
 	}
-	r.sendResets(func(pendingReset) bool { return true })
+	r.sendLastResets()
 }
 
 // close closes the relay's pairs and its poller. It must be called only after run and all callers of adopt have

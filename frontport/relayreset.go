@@ -1,6 +1,7 @@
 package frontport
 
 import (
+	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -10,50 +11,79 @@ import (
 	"valkey/internal/sockets"
 )
 
+const (
+	// A reset can be lost like any packet, and nothing acknowledges it. So it is sent resetAttempts times. The pause is
+	// about resetPause, and doubles. It is random, since a burst of resets may be what the path has dropped.
+	resetAttempts = 4
+	resetPause    = time.Second
+)
+
 // pendingReset is for the server of a pair that has ended in an outage. TCP never repeats a reset, so that waits
 // until packets pass again. The server would otherwise keep the connection for minutes, and give it jobs if it is
 // blocked.
 type pendingReset struct {
-	send func()
+	// fd is the socket, or -1 once that is closed.
+	fd        int32
+	endpoints sockets.Endpoints
 	// tally is the primary's as of the end of the pair.
-	tally paths.Tally
+	tally    paths.Tally
+	attempts int
+	againAt  time.Duration
+}
+
+func (p *pendingReset) send(now time.Duration) {
+	if p.fd < 0 {
+		p.endpoints.Reset()
+	} else {
+		p.closeSocket()
+	}
+	pause := resetPause << p.attempts
+	p.attempts++
+	p.againAt = now + pause/2 + rand.N(pause)
+}
+
+func (p *pendingReset) closeSocket() {
+	_ = unix.Close(int(p.fd)) // The descriptor is gone either way.
+	p.fd = -1
 }
 
 // postponeReset takes over the socket of server. Its own reset is the surest to pass a firewall. But if it has requests
 // to deliver, only closing it now prevents that.
 func (r *relay) postponeReset(server *end) {
-	fd := server.fd
-	sockets.DiscardOnClose(fd)
-	reset := pendingReset{send: func() { _ = unix.Close(int(fd)) }} // The descriptor is gone either way.
-	if sockets.HasDeliveredAll(fd, server.peer.ended) {
-		_ = unix.EpollCtl(r.epoll, unix.EPOLL_CTL_DEL, int(fd), nil) // It may not be registered.
+	sockets.DiscardOnClose(server.fd)
+	reset := pendingReset{fd: server.fd, endpoints: sockets.EndpointsOf(server.fd)}
+	if sockets.HasDeliveredAll(server.fd, server.peer.ended) {
+		_ = unix.EpollCtl(r.epoll, unix.EPOLL_CTL_DEL, int(server.fd), nil) // It may not be registered.
 	} else {
-		reset.send = sockets.EndpointsOf(fd).Reset
-		_ = unix.Close(int(fd)) // The descriptor is gone either way.
+		reset.closeSocket()
 	}
 	r.port.prober.use(func(t *paths.Table, _ time.Duration) { reset.tally = t.Tally() })
 	r.pendingResets = append(r.pendingResets, reset)
 }
 
-// sendDueResets sends those since whose pair's end a probe has reached the primary.
+// sendDueResets begins with each once a probe has reached the primary since the end of its pair.
 func (r *relay) sendDueResets() {
-	if len(r.pendingResets) == 0 {
-		return
-	}
 	var tally paths.Tally
-	r.port.prober.use(func(t *paths.Table, _ time.Duration) {
-		t.Doubt(watchEvery)
-		tally = t.Tally()
-	})
-	r.sendResets(func(p pendingReset) bool { return tally.HasConnectedSince(p.tally) })
+	if slices.ContainsFunc(r.pendingResets, func(p pendingReset) bool { return p.attempts == 0 }) {
+		r.port.prober.use(func(t *paths.Table, _ time.Duration) {
+			t.Doubt(watchEvery)
+			tally = t.Tally()
+		})
+	}
+	now := r.port.now()
+	for i := range r.pendingResets {
+		p := &r.pendingResets[i]
+		if p.attempts == 0 && tally.HasConnectedSince(p.tally) || p.attempts > 0 && now >= p.againAt {
+			p.send(now)
+		}
+	}
+	r.pendingResets = slices.DeleteFunc(r.pendingResets, func(p pendingReset) bool { return p.attempts == resetAttempts })
 }
 
-func (r *relay) sendResets(isDue func(pendingReset) bool) {
-	r.pendingResets = slices.DeleteFunc(r.pendingResets, func(p pendingReset) bool {
-		if !isDue(p) {
-			return false
-		}
-		p.send()
-		return true
-	})
+// sendLastResets is due when the primary has been replaced, or the relay ends.
+func (r *relay) sendLastResets() {
+	for i := range r.pendingResets {
+		r.pendingResets[i].send(r.now)
+	}
+	r.pendingResets = nil
 }
