@@ -13,7 +13,6 @@ import (
 	"valkey/frontend/resp"
 	"valkey/frontport/core"
 	"valkey/frontport/core/paths"
-	"valkey/testenv"
 )
 
 func TestProbeTellsHowAServerAnswers(t *testing.T) {
@@ -89,15 +88,7 @@ func TestServerThatClosesBeforeTheHandshakeIsFullUnlessLinksHaveEnded(t *testing
 }
 
 func TestCertificatesOfARelayCountOnlyForItsUnixSocket(t *testing.T) {
-	ca, err := testenv.NewAuthority(t.TempDir())
-	if err != nil {
-		t.Fatal(err)
-	}
-	certificate, err := ca.Issue("server", testenv.Identity{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	strict := &tls.Config{Certificates: []tls.Certificate{certificate}, ClientAuth: tls.RequireAnyClientCert}
+	strict := &tls.Config{Certificates: serverCertificates(t), ClientAuth: tls.RequireAnyClientCert}
 	server := serve(t, func(c net.Conn) {
 		_ = tls.Server(c, strict).Handshake()
 		_, _ = io.Copy(io.Discard, c) // Closing with unread input could destroy the alert.

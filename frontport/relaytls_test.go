@@ -21,7 +21,8 @@ func (c *tapped) Write(b []byte) (int, error) {
 	return c.Conn.Write(b)
 }
 
-func TestOnlyTheEndOfTLSIsAnAlert(t *testing.T) {
+func serverCertificates(t *testing.T) []tls.Certificate {
+	t.Helper()
 	ca, err := testenv.NewAuthority(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
@@ -30,9 +31,13 @@ func TestOnlyTheEndOfTLSIsAnAlert(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return []tls.Certificate{certificate}
+}
+
+func TestOnlyTheEndOfTLSIsAnAlert(t *testing.T) {
 	for _, version := range []uint16{tls.VersionTLS12, tls.VersionTLS13} {
 		near, far := net.Pipe()
-		server := tls.Server(far, &tls.Config{Certificates: []tls.Certificate{certificate}, SessionTicketsDisabled: true})
+		server := tls.Server(far, &tls.Config{Certificates: serverCertificates(t), SessionTicketsDisabled: true})
 		go func() { _, _ = io.Copy(io.Discard, server) }()
 		wire := &tapped{Conn: near}
 		client := tls.Client(wire, &tls.Config{InsecureSkipVerify: true, MaxVersion: version})
