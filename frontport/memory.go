@@ -40,7 +40,7 @@ type learning struct {
 // memo is a file's name and content. Without content, there is to be no file.
 type memo struct{ file, text string }
 
-// fileFor names the file after the options, so that another list starts afresh: it may mean another fleet.
+// fileFor names the file after the options, since another list may mean another fleet.
 func fileFor(name string, seeds []Address) string {
 	var list []string
 	for _, a := range seeds {
@@ -49,6 +49,11 @@ func fileFor(name string, seeds []Address) string {
 	slices.Sort(list)
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q", name, list))
 	return fmt.Sprintf("sentinels-%x.json", sum[:8])
+}
+
+// HasSameList reports whether both have the same sentinels and name, and so share what has been learned.
+func (o *Options) HasSameList(other *Options) bool {
+	return fileFor(o.Name, o.Sentinels) == fileFor(other.Name, other.Sentinels)
 }
 
 // load returns the content of the newest file of that name, if any. Later calls of keep are for that file.

@@ -170,10 +170,7 @@ func (a *frontArgs) accessAfter(s reload.Settings) (frontport.Access, error) {
 func changesList(former, next reload.Settings) bool {
 	a, errFormer := new(frontArgs).parse(former.Args[1:], former.Getenv(pages.FrontPassword))
 	b, errNext := new(frontArgs).parse(next.Args[1:], next.Getenv(pages.FrontPassword))
-	byText := func(x, y frontport.Address) int { return strings.Compare(x.String(), y.String()) }
-	slices.SortFunc(a.Sentinels, byText)
-	slices.SortFunc(b.Sentinels, byText)
-	return errFormer == nil && errNext == nil && (a.Name != b.Name || !slices.Equal(a.Sentinels, b.Sentinels))
+	return errFormer == nil && errNext == nil && !a.HasSameList(&b)
 }
 
 func (a *frontArgs) parseUnixPerm() error {
