@@ -187,15 +187,6 @@ func (f *Front) absentSessions() []absence.Session {
 	return all
 }
 
-// mayTimeOut is false for a client that only seems idle, since a reply or a request may be stuck on its link. One that
-// can recover from its receipts loses neither by being closed.
-func (c *Client) mayTimeOut() bool {
-	if c.absent != nil {
-		return c.CrashProtected()
-	}
-	return !c.IsCutOff()
-}
-
 // isIdleAbsentee is absence.Session.IsIdle. A reply that has left just before the absence shows only in ActiveMs.
 func (c *Client) isIdleAbsentee() bool {
 	isOwed := c.Executing || c.ActiveMs > c.absent.activeMs || c.W.Len() > 0 || c.Link.Unsent() != (resp.Unsent{})
@@ -203,8 +194,9 @@ func (c *Client) isIdleAbsentee() bool {
 	return !isOwed && !wasJustActive && c.Block == nil && c.Multi == nil && c.Subs.Count() == 0
 }
 
-// evictAbsent closes an absent client for the sake of the directive named limit. It ends a subscriber for good, since
-// each one that recovers gets a copy of all the messages that it has missed.
+// evictAbsent closes an absent client for the sake of the directive named limit. Its front port, if it returns, can
+// recover the session. A subscriber ends for good, since each one that recovers gets a copy of all the messages that it
+// has missed.
 func (f *Front) evictAbsent(c *Client, limit string) {
 	if !f.absentees.hasWarned {
 		f.absentees.hasWarned = true
@@ -212,17 +204,12 @@ func (f *Front) evictAbsent(c *Client, limit string) {
 			LogText("limit", limit), LogText("client", f.ClientForLog(c)))
 	}
 	f.Stats.EvictedAbsent++
-	f.forsake(c)
-	if c.Subs.Count() > 0 && c.CrashProtected() {
-		c.Kept.Protection.End()
-	}
-}
-
-// forsake closes an absent client so that its front port, if it returns, can recover the session.
-func (f *Front) forsake(c *Client) {
 	c.absent.isForsaken = true
 	f.memory.drop(c)
 	c.Kill()
+	if c.Subs.Count() > 0 && c.CrashProtected() {
+		c.Kept.Protection.End()
+	}
 }
 
 // IsForsaken reports whether the client is being closed for being absent.

@@ -30,18 +30,14 @@ func (f *Front) clientCron(c *Client) {
 	now := f.Now()
 	f.noteReturn(c)
 	// A just-unblocked client is not idle, though its reply may be unsent. Nor is one whose reply may be stuck on a link,
-	// but an absent one shows its true idle time until it returns.
+	// so that one never times out. An absent one still shows its true idle time until it returns.
 	if c.transfers() || c.Pending() > 0 || c.IsCutOff() && !f.mayBeAbsent(c) {
 		c.ActiveMs = now
 	}
 	if t := f.Config.Timeout; t > 0 && c.Block == nil && c.Class() == ClassNormal && !c.IsMonitor && !c.CloseASAP &&
-		now.MsSince(c.ActiveMs) > t*1000 && c.mayTimeOut() {
+		now.MsSince(c.ActiveMs) > t*1000 && c.absent == nil && !c.IsCutOff() {
 		f.Host.Log(LogVerbose, "A client has been idle for longer than timeout, and is disconnected")
-		if c.absent != nil {
-			f.forsake(c)
-		} else {
-			c.Kill()
-		}
+		c.Kill()
 		return
 	}
 	if b := c.Block; b != nil && b.DroppableAt != 0 && now >= b.DroppableAt {

@@ -263,7 +263,7 @@ func TestSessionIsNoLongerSilentWhenItsRequestRuns(t *testing.T) {
 	}
 }
 
-func TestTimeoutClosesOnlyAbsentSessionsThatCanRecover(t *testing.T) {
+func TestTimeoutClosesNoAbsentSession(t *testing.T) {
 	for _, isStrict := range []bool{true, false} {
 		n := newNode(t)
 		k := &kept{t: t}
@@ -281,14 +281,9 @@ func TestTimeoutClosesOnlyAbsentSessionsThatCanRecover(t *testing.T) {
 			n.Sleep(time.Minute)
 		})
 		n.batch(func() { n.Engine.Front.ClientsCron(1) })
-		if isStrict {
-			n.awaitAbsent(0)
-			says(t, k.moveTo(n), keep.OK)
-		} else {
-			k.expectPings(time.Hour)
-			n.awaitAbsent(0)
-			n.batch(func() { n.Engine.Front.ClientsCron(1) })
-		}
+		k.expectPings(time.Hour)
+		n.awaitAbsent(0)
+		n.batch(func() { n.Engine.Front.ClientsCron(1) })
 		k.send("INCR n").gets(":1 :2")
 	}
 }
