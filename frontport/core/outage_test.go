@@ -88,6 +88,24 @@ func TestRemoteClientLeavesASilentPrimaryThatIsNotReplaced(t *testing.T) {
 	}
 }
 
+func TestRemoteClientStaysWhileASpareIsAnswered(t *testing.T) {
+	const early = 500 * time.Millisecond
+	r := liveRig(t, progressFrame(keep.Waits))
+	r.session.address = remoteClient
+	waitEndsAt := r.Now + r.Timeouts.Wait
+	r.cut()
+	r.pass(waitEndsAt - early - r.Now)
+	r.connect()
+	r.pass(outageMin - sweepEvery)
+	if r.client.hasEnded {
+		t.Fatal("the client is closed although the outage has ended within its wait")
+	}
+	r.pass(2 * r.Timeouts.pingPeriod())
+	if !r.client.hasEnded {
+		t.Error("the client is held although the spare has fallen silent too")
+	}
+}
+
 func TestRemoteClientThatHasSentAndClosedLingersBeyondTheWait(t *testing.T) {
 	r := liveRig(t, progressFrame(keep.Idle))
 	r.Timeouts.Linger, r.session.address = 2*r.Timeouts.Wait, remoteClient

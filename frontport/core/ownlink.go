@@ -106,3 +106,4 @@ func (o *OwnLink) distrust()                  {}
 func (o *OwnLink) progress() progressMeter    { return o.meter }
 func (o *OwnLink) window() int                { return ReadMax }
 func (o *OwnLink) silence() time.Duration     { return o.unacknowledged }
+func (o *OwnLink) hasAnsweredSpare() bool     { return false }

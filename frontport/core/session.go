@@ -90,6 +90,8 @@ type carrier interface {
 	progress() progressMeter
 	// silence returns for how long pings or packets have had no answer.
 	silence() time.Duration
+	// hasAnsweredSpare reports whether the server answers another connection, which is to take this one's place.
+	hasAnsweredSpare() bool
 	// window returns the flow-control window for a logged-in client: how many bytes of replies may be buffered for it.
 	window() int
 }

@@ -71,7 +71,7 @@ func (s *Session) hasWaitedEnough(silence time.Duration) bool {
 		return false
 	case s.asksNothing(keep.Idle) && !flags.Has(keep.Caches):
 		return false
-	case !s.waitsOutOutages():
+	case !s.waitsOutOutages() && !s.carrier.hasAnsweredSpare():
 		return flags.Has(keep.Listens|keep.Caches) || s.waited(silence) >= wait
 	}
 	lost := silence - t.Forgotten // Until then the link may only be congested.

@@ -84,3 +84,4 @@ func (t *stream) distrust() {
 func (t *stream) progress() progressMeter { return t.link.meter }
 func (t *stream) window() int             { return t.link.window }
 func (t *stream) silence() time.Duration  { return t.link.watch.silence() }
+func (t *stream) hasAnsweredSpare() bool  { return t.link.watch.hasAnsweredSpare() }

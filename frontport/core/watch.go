@@ -115,6 +115,12 @@ func (w *watch) isHealthy() bool {
 	return w.firstPongAt != 0 && !w.link.isClosed && !w.isReplaced && !w.isSuspect()
 }
 
+// hasAnsweredSpare reports whether there is a way to the server beside the link.
+func (w *watch) hasAnsweredSpare() bool {
+	spare := w.spare
+	return spare != nil && spare.socket != nil && !spare.isClosed && spare.watch.silence() < outageMin
+}
+
 // isSettled reports whether the link has worked for settleAfter before any present silence.
 func (w *watch) isSettled() bool {
 	return w.firstPongAt != 0 && w.link.pool.Now-w.silence()-w.servesSince >= settleAfter
