@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"syscall"
 	"time"
 
 	"valkey/frontend/resp"
@@ -54,8 +55,10 @@ func knowsNoSessions(refusal string) bool {
 }
 
 // isLinkSpent reports whether a server that may be healthy has no more use for a link. It closes one that stays empty,
-// and a new session may be on its way just then.
-func isLinkSpent(why error) bool { return errors.Is(why, errRetired) || errors.Is(why, io.EOF) }
+// and a new session may be on its way just then. That close is a reset if it meets a ping.
+func isLinkSpent(why error) bool {
+	return errors.Is(why, errRetired) || errors.Is(why, io.EOF) || errors.Is(why, syscall.ECONNRESET)
+}
 
 // RefusalOf converts a server's answer other than OK into an error.
 func RefusalOf(answer string) error {

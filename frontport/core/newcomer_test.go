@@ -3,6 +3,7 @@ package core
 import (
 	"io"
 	"net/netip"
+	"syscall"
 	"testing"
 	"time"
 
@@ -57,6 +58,12 @@ func TestNewClientThatHasLeftIsServedOnlyOnAHealthyPath(t *testing.T) {
 		"the server has just closed the link": {isServed: true, connect: func(r *rig) {
 			r.connect()
 			r.link.Fail(io.EOF)
+			r.pass(2 * DialPause)
+			r.connect()
+		}},
+		"that close has met a ping": {isServed: true, connect: func(r *rig) {
+			r.connect()
+			r.link.Fail(syscall.ECONNRESET)
 			r.pass(2 * DialPause)
 			r.connect()
 		}},

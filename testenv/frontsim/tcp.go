@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 	"net/netip"
+	"syscall"
 	"time"
 )
 
@@ -25,7 +26,7 @@ const (
 )
 
 var (
-	errReset    = errors.New("connection reset by peer")
+	errReset    = syscall.ECONNRESET
 	errRefused  = errors.New("connection refused")
 	errTimedOut = errors.New("i/o timeout")
 )
