@@ -188,7 +188,9 @@ func (t *Tracker) review(now time.Duration) {
 		return
 	}
 	t.group.review(t.sources, now)
-	if primary := choose(t.group.views(t.sources), t.primary, now); primary != "" {
+	// A member that is cut off may name a deposed primary, so its answer waits for the others.
+	canChoose := t.group.isPastStart || t.group.newestMember(t.sources) != nil
+	if primary := choose(t.group.views(t.sources), t.primary, now); primary != "" && canChoose {
 		t.primary, t.learned = primary, nil
 	}
 	if t.reached() > 0 {

@@ -252,11 +252,17 @@ func TestSeedThatIsCutOffWithAFormerPrimaryKeepsTheLearnedSentinels(t *testing.T
 	w.run("g", "123", "b", 2)
 	w.follows("b")
 	w.running[place('1')] = cutOff
+	for _, begin := range []func(){w.restart, w.reload} {
+		begin()
+		w.follows("b")
+	}
+	w.stop("23")
 	w.restart()
 	w.ask(place('1'))
-	w.dials("123")
-	w.ask(place('2'))
-	w.follows("b")
+	w.Tick(w.now + startMax)
+	if w.Primary() != "a" {
+		t.Errorf("while the others are silent, the front port goes to %q", w.Primary())
+	}
 }
 
 func TestSeedsDecideUntilThereIsAPrimary(t *testing.T) {
