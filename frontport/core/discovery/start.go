@@ -38,7 +38,8 @@ func (t *Tracker) weighMemory(now time.Duration) {
 		t.usesMemory = true
 		*g = group{seeds: g.seeds, fleet: *t.learned, beganAt: now}
 		// A copy of a fleet may have the same ids, so only the seed knows where its members are.
-		if i := slices.IndexFunc(t.sources, func(s *source) bool { return confirms(s) && s.roster.IsCurrent }); i >= 0 {
+		knowsMembers := func(s *source) bool { return confirms(s) && s.roster.IsCurrent && !s.wasLeftBy(t.learned) }
+		if i := slices.IndexFunc(t.sources, knowsMembers); i >= 0 {
 			g.adopt(t.sources[i])
 		}
 		t.updateSources()
@@ -91,5 +92,13 @@ func (s *source) watches(fleet *checkin.Fleet) bool {
 	isSelf := func(m checkin.Member) bool { return m.ID == s.roster.Self }
 	isAsLearned := func(m checkin.Member) bool { return isSelf(m) && slices.Contains(fleet.Members, m) }
 	hasMoved := fleet.Has(s.roster.Self) && !slices.ContainsFunc(s.roster.Members, isAsLearned)
-	return s.roster.Group == fleet.Group && (s.sharesServer(fleet) || !hasMoved && !s.roster.IsCurrent)
+	return s.roster.Group == fleet.Group && (s.sharesServer(fleet) || !hasMoved && !s.roster.IsCurrent) || s.wasLeftBy(fleet)
+}
+
+// wasLeftBy reports whether a sentinel of the fleet has left the group of s for a new one, as by FORCE, and s has yet
+// to hear of that.
+func (s *source) wasLeftBy(fleet *checkin.Fleet) bool {
+	isOfFleet := func(m checkin.Member) bool { return slices.Contains(fleet.Members, m) }
+	return fleet.Group != "" && s.roster.Group != fleet.Group && !fleet.Has(s.roster.Self) &&
+		slices.ContainsFunc(s.roster.Members, isOfFleet)
 }

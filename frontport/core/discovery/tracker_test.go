@@ -385,6 +385,29 @@ func TestForcedGroupIsFollowedAndTheFormerMayPrevail(t *testing.T) {
 	w.follows("c")
 }
 
+func TestStartStaysWithAForcedGroupThatTheSeedsStillList(t *testing.T) {
+	for _, seeds := range []string{"1", "12", "123"} {
+		w := newWorld(t, seeds)
+		w.run("g", "123", "a", 1)
+		w.follows("a")
+		w.stop("12")
+		w.run("g2", "3", "b", 2)
+		w.follows("b")
+		w.run("g", "123", "a", 1)
+		w.run("g2", "3", "b", 2)
+		w.follows("b")
+		w.restart()
+		w.follows("b")
+		if w.GivenUp() != nil {
+			t.Errorf("with the seeds %s, the forced group counts as given up", seeds)
+		}
+		w.stop("3")
+		w.run("other", "12", "x", 0)
+		w.restart()
+		w.follows("x")
+	}
+}
+
 func TestSeedsServeWhereAnnouncedAddressesDoNot(t *testing.T) {
 	w := newWorld(t, "123")
 	for _, id := range []string{"g", "h"} {
