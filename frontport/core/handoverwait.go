@@ -1,6 +1,7 @@
 package core
 
 import (
+	"cmp"
 	"time"
 
 	"valkey/protocol/keep"
@@ -31,11 +32,11 @@ func (w *handOverWait) begin() {
 }
 
 // isHopeless reports whether the former primary has been silent for too long to hand over within the recovery time,
-// or is unreachable.
+// or has long been unreachable. After a short outage, TCP may yet deliver the hand-over.
 func (w *handOverWait) isHopeless() bool {
 	limit := w.session.pool.Timeouts.HandOverWait
 	if w.session.isStalled {
-		limit = w.session.pool.Timeouts.Link
+		limit = cmp.Or(limit, w.session.pool.Timeouts.Forgotten)
 	}
 	return limit != 0 && w.session.carrier.silence() >= limit
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"valkey/frontend/timers"
 	"valkey/protocol/keep"
 	"valkey/protocol/mux"
 )
@@ -231,9 +232,26 @@ func TestIdleSessionOfAnUnreachablePrimaryFollowsAFailover(t *testing.T) {
 	r.Timeouts.HandOverWait = 0
 	r.cut()
 	r.request("a")
+	r.pass(r.Timeouts.Forgotten)
 	r.Reroute(nil)
 	if r.session.phase != greeting {
 		t.Errorf("the phase is %d", r.session.phase)
+	}
+}
+
+func TestShortOutageDoesNotCostASessionItsHandOver(t *testing.T) {
+	r := liveRig(t, progressFrame(keep.Idle))
+	r.Timeouts = Fleet{Settings: timers.Settings{DownAfter: 5 * time.Second}}.Timeouts(5*time.Second, false)
+	r.request("a")
+	r.cut()
+	r.Reroute(nil)
+	r.pass(handOverWaitMax - 2*sweepEvery)
+	if r.session.phase != live {
+		t.Fatalf("the phase is %d before the wait for the hand-over has ended", r.session.phase)
+	}
+	r.pass(4 * sweepEvery)
+	if r.session.phase == live {
+		t.Error("the wait for the hand-over does not end")
 	}
 }
 

@@ -21,7 +21,8 @@ type Timeouts struct {
 
 	// Link is how long a link may be silent while its server answers another.
 	Link time.Duration
-	// Forgotten is Link for a connection without pings. Giving that up closes its client, so it gets longer.
+	// Forgotten is Link for a connection without pings, or to a former primary. Giving that up closes its client, so it
+	// gets longer.
 	Forgotten time.Duration
 	// GiveUp is how long a client must have waited for a reply before its leaving counts as giving up.
 	GiveUp time.Duration
