@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"valkey/protocol/keep"
+	"valkey/protocol/mux"
 )
 
 // admitAgain replaces the rig's session by that of a client that has waited so long.
@@ -59,6 +60,14 @@ func TestNewClientThatHasLeftIsServedOnlyOnAHealthyPath(t *testing.T) {
 			r.connect()
 			r.link.Fail(io.EOF)
 			r.pass(2 * DialPause)
+			r.connect()
+		}},
+		"the server refuses it on several links, as after a change of its certificate": {isServed: true, connect: func(r *rig) {
+			for range 3 {
+				r.connect()
+				r.send(mux.KindRefuse, r.link.lastID, nil)
+				r.pass(2*DialPause + sweepEvery)
+			}
 			r.connect()
 		}},
 		"that close has met a ping": {isServed: true, connect: func(r *rig) {
