@@ -56,6 +56,11 @@ func (s *source) sharesServer(fleet *checkin.Fleet) bool {
 	return isOfFleet(s.view.primary) || slices.ContainsFunc(s.roster.Servers, isOfFleet)
 }
 
+// sharesMember compares addresses too, since a copy of the fleet has the same ids.
+func (s *source) sharesMember(fleet *checkin.Fleet) bool {
+	return slices.ContainsFunc(s.roster.Members, func(m checkin.Member) bool { return slices.Contains(fleet.Members, m) })
+}
+
 func count(sources []*source, matches func(*source) bool) (n int) {
 	for _, s := range sources {
 		if matches(s) {

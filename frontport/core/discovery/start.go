@@ -22,7 +22,9 @@ func (t *Tracker) weighMemory(now time.Duration) {
 	open := count(t.sources, func(s *source) bool { return g.isSeed(s) && s.isOpen(now-g.beganAt) })
 	// A few addresses pass to another fleet by chance, but a name may have been pointed at the first sentinel of a new
 	// one. A wrong guess would misdirect writes, so neither fleet is then served until more seeds answer.
-	isRepointed := func(s *source) bool { return answers(s) && !confirms(s) && !hosts.IsAddress(s.Host) }
+	isRepointed := func(s *source) bool {
+		return answers(s) && !confirms(s) && !hosts.IsAddress(s.Host) && !s.survives(t.learned)
+	}
 	// A name that has been pointed elsewhere leads somewhere, even if nobody names a primary there yet.
 	unsettled := open + count(t.sources, func(s *source) bool { return !s.answers() && s.hasNewAddress(t.learned) })
 	areStrays := unsettled == 0 && !slices.ContainsFunc(t.sources, isRepointed)
@@ -98,7 +100,10 @@ func (s *source) watches(fleet *checkin.Fleet) bool {
 // wasLeftBy reports whether a sentinel of the fleet has left the group of s for a new one, as by FORCE, and s has yet
 // to hear of that.
 func (s *source) wasLeftBy(fleet *checkin.Fleet) bool {
-	isOfFleet := func(m checkin.Member) bool { return slices.Contains(fleet.Members, m) }
-	return fleet.Group != "" && s.roster.Group != fleet.Group && !fleet.Has(s.roster.Self) &&
-		slices.ContainsFunc(s.roster.Members, isOfFleet)
+	return fleet.Group != "" && s.roster.Group != fleet.Group && !fleet.Has(s.roster.Self) && s.sharesMember(fleet)
+}
+
+// survives reports whether s has a sentinel or a server of the fleet, whatever its group. A repair may have made a new one.
+func (s *source) survives(fleet *checkin.Fleet) bool {
+	return s.sharesMember(fleet) || s.sharesServer(fleet)
 }

@@ -199,6 +199,21 @@ func TestStrayAddressLeavesTheLearnedFleetInServiceAndARepointedNameDoesNot(t *t
 	}
 }
 
+func TestStartServesASurvivorThatHasANewGroup(t *testing.T) {
+	for _, seeds := range []string{"p", "pq", "pqr", "123"} {
+		// FORCE keeps the sentinel's id, but its server may have been down. A rebuild keeps only the server's address.
+		for id, primary := range map[string]string{"g2": "b", "h": "a"} {
+			w := newWorld(t, seeds)
+			w.run("g", seeds+"45", "a", 1)
+			w.follows("a")
+			w.stop(seeds + "45")
+			w.run(id, seeds[:1], primary, 2)
+			w.restart()
+			w.follows(primary)
+		}
+	}
+}
+
 func TestSilentSeedsLeaveTheFirstClientTimeToBeServed(t *testing.T) {
 	for seeds, wait := range map[string]time.Duration{"123": 2 * time.Second, "pqr": 4 * time.Second} {
 		w := newWorld(t, seeds)
