@@ -25,8 +25,8 @@ type source struct {
 	hadMember bool
 	// isShunned is set while the address is not asked; see group.shuns.
 	isShunned bool
-	// resolved are the ip:ports of its host name, and resolvedBefore those in an earlier process. Either may be nil.
-	resolved, resolvedBefore []string
+	// resolved are the ip:ports of its host name, or nil.
+	resolved []string
 }
 
 // unasked is the trouble of a source until its first answer or failure.

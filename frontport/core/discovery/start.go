@@ -26,7 +26,7 @@ func (t *Tracker) weighMemory(now time.Duration) {
 		return answers(s) && !confirms(s) && !hosts.IsAddress(s.Host) && !s.survives(t.learned)
 	}
 	// A name that has been pointed elsewhere leads somewhere, even if nobody names a primary there yet.
-	unsettled := open + count(t.sources, func(s *source) bool { return !s.answers() && s.hasNewAddress(t.learned) })
+	unsettled := open + count(t.sources, func(s *source) bool { return !s.answers() && t.hasNewAddress(s) })
 	areStrays := unsettled == 0 && !slices.ContainsFunc(t.sources, isRepointed)
 	switch {
 	case opposing > agreeing+open && 2*opposing >= len(g.seeds):

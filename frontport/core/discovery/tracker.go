@@ -22,6 +22,8 @@ type Tracker struct {
 	// usesMemory is set once the group is that fleet.
 	learned    *checkin.Fleet
 	usesMemory bool
+	// recalled is where names led in that process.
+	recalled Lookups
 	// hasAskedAgain is set by askSeedsAgain.
 	hasAskedAgain bool
 	// givenUp is the next result of GivenUp.
@@ -108,7 +110,7 @@ func (t *Tracker) Troubles() string {
 	var all []string
 	for _, s := range t.sources {
 		trouble := cmp.Or(s.view.trouble, "is not known to watch this fleet")
-		if t.learned != nil && !t.usesMemory && s.hasNewAddress(t.learned) {
+		if t.learned != nil && !t.usesMemory && t.hasNewAddress(s) {
 			trouble += " (its name has a new address, so the learned sentinels are not asked)"
 		}
 		all = append(all, "sentinel "+s.String()+": "+trouble)

@@ -309,16 +309,17 @@ func TestNameWithANewAddressLeadsSomewhere(t *testing.T) {
 	}{
 		"its former address": {'1', "a"},
 		"a member":           {'5', "a"},
+		"a member's name":    {'8', "a"},
 		"no address":         {0, "a"},
 		"a new address":      {'9', ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t, "p")
-			w.names = map[Address]rune{place('p'): '1'}
+			w.names = map[Address]rune{place('p'): '1', place('q'): '8'}
 			w.run("g", "p5", "a", 1)
 			w.follows("a")
 			w.stop("p")
-			w.run("g", "567", "a", 1)
+			w.run("g", "56q", "a", 1)
 			w.follows("a")
 			clear(w.names)
 			if c.to != 0 {
