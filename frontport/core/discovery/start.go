@@ -103,7 +103,7 @@ func (s *source) wasLeftBy(fleet *checkin.Fleet) bool {
 	return fleet.Group != "" && s.roster.Group != fleet.Group && !fleet.Has(s.roster.Self) && s.sharesMember(fleet)
 }
 
-// survives reports whether s has a sentinel or a server of the fleet, whatever its group. A repair may have made a new one.
+// survives reports whether s is in a new group that has a sentinel or a server of the fleet, as after a repair.
 func (s *source) survives(fleet *checkin.Fleet) bool {
-	return s.sharesMember(fleet) || s.sharesServer(fleet)
+	return s.roster.Group != fleet.Group && (s.sharesMember(fleet) || s.sharesServer(fleet))
 }

@@ -214,6 +214,18 @@ func TestStartServesASurvivorThatHasANewGroup(t *testing.T) {
 	}
 }
 
+func TestCopyThatStillListsTheOriginalsIsNoSurvivor(t *testing.T) {
+	w := newWorld(t, "pqr")
+	w.learned = replaced(t).Fleet()
+	w.run("g", "p67", "x", 1)
+	copied := w.running[place('p')]
+	copied.Roster.Self, copied.Roster.Members[0].ID = "g5", "g5"
+	w.running[place('p')] = copied
+	w.run("g", "567", "a", 1)
+	w.restart()
+	w.follows("")
+}
+
 func TestSilentSeedsLeaveTheFirstClientTimeToBeServed(t *testing.T) {
 	for seeds, wait := range map[string]time.Duration{"123": 2 * time.Second, "pqr": 4 * time.Second} {
 		w := newWorld(t, seeds)
