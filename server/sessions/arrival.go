@@ -110,6 +110,11 @@ func (k *Keeper) resume(a *arrival, residue []byte) error {
 	if err := k.admit(a, &r); err != nil {
 		return err
 	}
+	// A connection that ended when this server stepped down stays until its front port has read that. On a link that was
+	// given up meanwhile, that never happens.
+	if old := e.Front.Clients.ByID(r.ID); old != nil && old.Kept != nil && (old.HasLeft() || old.CloseAfter) {
+		e.Front.Kill(old)
+	}
 	if !k.seat(cl, 0) { // A link that its sessions have just left must not keep them out.
 		return k.countRejection(cl)
 	}

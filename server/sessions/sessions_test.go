@@ -9,6 +9,7 @@ import (
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
 	"valkey/protocol/keep"
+	"valkey/server/engine/state"
 	"valkey/server/strict/barrier"
 )
 
@@ -39,6 +40,25 @@ func TestDepartureCarriesTheState(t *testing.T) {
 	}
 	producer.send("EXEC").gets("*1 :1")
 	worker.gets("+OK *2 $4 jobs $1 x")
+}
+
+// The front port's close of the first connection is lost, as when the former primary was cut off.
+func TestSessionReturnsToAServerThatStillHasItsFormerConnection(t *testing.T) {
+	n, next := newNode(t), newNode(t)
+	n.Config.MinSyncReplicas, next.Config.MinSyncReplicas = 0, 0
+	k := n.serve().connect()
+	n.demote()
+	k.awaitFlags(keep.Moved)
+	says(t, k.moveTo(next.serve()), keep.OK)
+	next.demote()
+	k.awaitFlags(keep.Moved)
+	n.batch(func() {
+		n.Engine.SetState(state.Replica, false)
+		n.keeper.Promoted(keep.SlowRequest{})
+	})
+	says(t, k.moveTo(n), keep.OK)
+	k.send("PING").gets("+PONG")
+	n.await("the session is one client", func() bool { return n.Engine.Front.Clients.Len() == 1 })
 }
 
 func TestRecoveryRunsEachRequestOnce(t *testing.T) {
