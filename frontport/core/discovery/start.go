@@ -20,14 +20,10 @@ func (t *Tracker) weighMemory(now time.Duration) {
 	agreeing := count(t.sources, confirms)
 	opposing := count(t.sources, answers) - agreeing
 	open := count(t.sources, func(s *source) bool { return g.isSeed(s) && s.isOpen(now-g.beganAt) })
-	// A few addresses pass to another fleet by chance, but a name may have been pointed at the first sentinel of a new
-	// one. A wrong guess would misdirect writes, so neither fleet is then served until more seeds answer.
-	isRepointed := func(s *source) bool {
-		return answers(s) && !confirms(s) && !hosts.IsAddress(s.Host) && !s.survives(t.learned)
-	}
 	// A name that has been pointed elsewhere leads somewhere, even if nobody names a primary there yet.
 	unsettled := open + count(t.sources, func(s *source) bool { return !s.answers() && t.hasNewAddress(s) })
-	areStrays := unsettled == 0 && !slices.ContainsFunc(t.sources, isRepointed)
+	// A few addresses pass to another fleet by chance, and a survivor of this fleet can look like a stranger.
+	areStrays := unsettled == 0
 	switch {
 	case opposing > agreeing+open && 2*opposing >= len(g.seeds):
 		t.givenUp, t.learned = t.learned, nil
@@ -101,9 +97,4 @@ func (s *source) watches(fleet *checkin.Fleet) bool {
 // to hear of that.
 func (s *source) wasLeftBy(fleet *checkin.Fleet) bool {
 	return fleet.Group != "" && s.roster.Group != fleet.Group && !fleet.Has(s.roster.Self) && s.sharesMember(fleet)
-}
-
-// survives reports whether s is in a new group that has a sentinel or a server of the fleet, as after a repair.
-func (s *source) survives(fleet *checkin.Fleet) bool {
-	return s.roster.Group != fleet.Group && (s.sharesMember(fleet) || s.sharesServer(fleet))
 }

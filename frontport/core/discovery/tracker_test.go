@@ -188,21 +188,21 @@ func TestMinorityOfTheSeedsDoesNotReplaceTheLearnedFleet(t *testing.T) {
 	}
 }
 
-func TestStrayAddressLeavesTheLearnedFleetInServiceAndARepointedNameDoesNot(t *testing.T) {
-	for seeds, want := range map[string]string{"123": "a", "pqr": ""} {
+func TestStraySeedLeavesTheLearnedFleetInService(t *testing.T) {
+	for _, seeds := range []string{"123", "pqr"} {
 		w := newWorld(t, seeds)
 		w.learned = replaced(t).Fleet()
 		w.run("g", "567", "a", 1)
 		w.run("other", seeds[:1], "x", 99)
 		w.restart()
-		w.follows(want)
+		w.follows("a")
 	}
 }
 
-func TestStartServesASurvivorThatHasANewGroup(t *testing.T) {
+func TestStartServesASurvivor(t *testing.T) {
 	for _, seeds := range []string{"p", "pq", "pqr", "123"} {
-		// FORCE keeps the sentinel's id, but its server may have been down. A rebuild keeps only the server's address.
-		for id, primary := range map[string]string{"g2": "b", "h": "a"} {
+		// The learned servers lack those that were down. FORCE keeps a sentinel's id, and a rebuild only the addresses.
+		for id, primary := range map[string]string{"g": "b", "g2": "b", "h": "a"} {
 			w := newWorld(t, seeds)
 			w.run("g", seeds+"45", "a", 1)
 			w.follows("a")
@@ -212,18 +212,6 @@ func TestStartServesASurvivorThatHasANewGroup(t *testing.T) {
 			w.follows(primary)
 		}
 	}
-}
-
-func TestCopyThatStillListsTheOriginalsIsNoSurvivor(t *testing.T) {
-	w := newWorld(t, "pqr")
-	w.learned = replaced(t).Fleet()
-	w.run("g", "p67", "x", 1)
-	copied := w.running[place('p')]
-	copied.Roster.Self, copied.Roster.Members[0].ID = "g5", "g5"
-	w.running[place('p')] = copied
-	w.run("g", "567", "a", 1)
-	w.restart()
-	w.follows("")
 }
 
 func TestSilentSeedsLeaveTheFirstClientTimeToBeServed(t *testing.T) {
