@@ -62,7 +62,7 @@ func TestNewClientThatHasLeftIsServedOnlyOnAHealthyPath(t *testing.T) {
 			r.pass(2 * DialPause)
 			r.connect()
 		}},
-		"the server refuses it on several links, as after a change of its certificate": {isServed: true, connect: func(r *rig) {
+		"a server with a new certificate refuses several links": {isServed: true, connect: func(r *rig) {
 			for range 3 {
 				r.connect()
 				r.send(mux.KindRefuse, r.link.lastID, nil)

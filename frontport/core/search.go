@@ -244,7 +244,8 @@ func (q *search) fail(why error) {
 		s.exit.abandon(why)
 	default:
 		q.trouble, p.mover.trouble = why, why
-		q.isHeld = q.isHeld || !errors.Is(why, errRetired) // A new certificate makes a healthy server refuse every old link.
+		// A new certificate makes a healthy server refuse every old link.
+		q.isHeld = q.isHeld || !errors.Is(why, errRetired)
 		q.due = p.Now + q.pause
 		q.pause = min(2*q.pause, idlePauseMax)
 		if q.waitsSince != 0 {

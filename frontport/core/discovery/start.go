@@ -90,7 +90,10 @@ func (s *source) watches(fleet *checkin.Fleet) bool {
 	isSelf := func(m checkin.Member) bool { return m.ID == s.roster.Self }
 	isAsLearned := func(m checkin.Member) bool { return isSelf(m) && slices.Contains(fleet.Members, m) }
 	hasMoved := fleet.Has(s.roster.Self) && !slices.ContainsFunc(s.roster.Members, isAsLearned)
-	return s.roster.Group == fleet.Group && (s.sharesServer(fleet) || !hasMoved && !s.roster.IsCurrent) || s.wasLeftBy(fleet)
+	if s.roster.Group != fleet.Group {
+		return s.wasLeftBy(fleet)
+	}
+	return s.sharesServer(fleet) || !hasMoved && !s.roster.IsCurrent
 }
 
 // wasLeftBy reports whether a sentinel of the fleet has left the group of s for a new one, as by FORCE, and s has yet
