@@ -87,17 +87,17 @@ func (s *source) watches(fleet *checkin.Fleet) bool {
 	if s.roster.Group == "" || fleet.Group == "" {
 		return s.sharesServer(fleet)
 	}
-	isSelf := func(m checkin.Member) bool { return m.ID == s.roster.Self }
-	isAsLearned := func(m checkin.Member) bool { return isSelf(m) && slices.Contains(fleet.Members, m) }
-	hasMoved := fleet.Has(s.roster.Self) && !slices.ContainsFunc(s.roster.Members, isAsLearned)
 	if s.roster.Group != fleet.Group {
 		return s.wasLeftBy(fleet)
 	}
+	isSelf := func(m checkin.Member) bool { return m.ID == s.roster.Self }
+	isAsLearned := func(m checkin.Member) bool { return isSelf(m) && slices.Contains(fleet.Members, m) }
+	hasMoved := fleet.Has(s.roster.Self) && !slices.ContainsFunc(s.roster.Members, isAsLearned)
 	return s.sharesServer(fleet) || !hasMoved && !s.roster.IsCurrent
 }
 
-// wasLeftBy reports whether a sentinel of the fleet has left the group of s for a new one, as by FORCE, and s has yet
-// to hear of that.
+// wasLeftBy reports whether s is outside the fleet's group, but its roster still lists one of that group's members.
+// FORCE causes that, since it moves the survivor into a new group.
 func (s *source) wasLeftBy(fleet *checkin.Fleet) bool {
 	return fleet.Group != "" && s.roster.Group != fleet.Group && !fleet.Has(s.roster.Self) && s.sharesMember(fleet)
 }
