@@ -416,6 +416,23 @@ func TestLargeAbandonedRequestIsDroppedWithoutARoute(t *testing.T) {
 	}
 }
 
+func TestRequestThatHasLainUnreadIsNoEarlierOne(t *testing.T) {
+	r := liveRig(t, progressFrame(keep.Idle|keep.LoggedIn))
+	r.Timeouts.Linger = time.Minute
+	for !r.session.paused {
+		r.request(strings.Repeat("a", ReadMax))
+	}
+	r.client.hasHungUp = true
+	r.cut()
+	r.pass(outageMin)
+	r.request("its rest")
+	r.client.readError = io.EOF
+	r.session.Serve(true)
+	if r.client.hasEnded {
+		t.Error("a client that has sent and closed is dropped before the linger time")
+	}
+}
+
 func TestBulkLoadIsSlowedDownForAsLongAsItWouldLinger(t *testing.T) {
 	for linger, isPaused := range map[time.Duration]bool{time.Minute: true, outageMin: false} {
 		r := liveRig(t, progressFrame(keep.Idle|keep.LoggedIn))

@@ -48,7 +48,9 @@ type Session struct {
 	// isStalled is set while the session is live, and its carrier is cut off or is being replaced for its silence.
 	isStalled bool
 	// paused is set while the client is not read because the request buffer is full.
-	paused   bool
+	paused bool
+	// pausedAt is when that has last begun.
+	pausedAt time.Duration
 	loggedIn bool
 	// wasIdle says that all requests were answered (keep.Idle) at the last progress report before any hand-over. It
 	// selects the queue in which the session waits to be moved to a new primary.
@@ -106,7 +108,7 @@ func (s *Session) Serve(readable bool) {
 	case s.wantsInput():
 		s.readClient()
 	default:
-		s.paused = true
+		s.paused, s.pausedAt = true, s.pool.Now
 		if !s.forwards() && !s.isInShortStall() {
 			s.client.WidenWindow()
 		}

@@ -43,8 +43,9 @@ func (s *Session) isLate() bool {
 	if !s.requests.ended {
 		oldestWait = s.waited(silence)
 	}
-	// A connection that many callers share keeps sending until its oldest request times out.
-	if oldestWait >= s.pool.Timeouts.GiveUp {
+	// A connection that many callers share keeps sending until its oldest request times out. If input has lain unread,
+	// the client may have closed long before.
+	if oldestWait >= s.pool.Timeouts.GiveUp && s.pausedAt < s.busySince {
 		linger = min(linger, outageMin)
 	}
 	return s.hasGivenUp() || silence >= linger && s.clientHasLeft()
