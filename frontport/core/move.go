@@ -60,6 +60,9 @@ func (s *Session) move() {
 		return
 	}
 	waitsSince := max(s.pool.Now-s.stalledFor(), 1)
+	if handedOver { // The way has come back, and the sentinels' news may be just behind.
+		waitsSince = s.pool.Now
+	}
 	s.leaveServer()
 	s.phase, s.search = resting, &search{session: s, pause: DialPause, isHeld: true}
 	s.recoveryPoints.confirmAt = 0

@@ -255,6 +255,16 @@ func TestShortOutageDoesNotCostASessionItsHandOver(t *testing.T) {
 	}
 }
 
+func TestHandOverAfterAnOutageBeginsANewWait(t *testing.T) {
+	r := liveRig(t, progressFrame(keep.Idle))
+	first := r.link
+	r.cut()
+	r.pass(2 * r.Timeouts.Wait)
+	r.link, r.noPrimary = first, io.EOF
+	r.answer(progressFrame(keep.Moved))
+	r.expectEndAfter(r.Timeouts.Wait)
+}
+
 func TestSessionThatCannotMigrateWaitsForTCPToRepeat(t *testing.T) {
 	const outage, step = 30 * time.Second, 100 * time.Millisecond
 	for _, level := range []keep.LinkLevel{keep.Plain, keep.Pings} {
