@@ -35,8 +35,8 @@ func (w *handOverWait) begin() {
 // or has long been unreachable. After a short outage, TCP may yet deliver the hand-over.
 func (w *handOverWait) isHopeless() bool {
 	limit := w.session.pool.Timeouts.HandOverWait
-	if w.session.isStalled {
-		limit = cmp.Or(limit, w.session.pool.Timeouts.Forgotten)
+	if w.session.isStalled { // The silence includes the pause before TCP's next attempt.
+		limit = cmp.Or(limit, w.session.pool.Timeouts.Forgotten+outageMin)
 	}
 	return limit != 0 && w.session.carrier.silence() >= limit
 }

@@ -232,7 +232,7 @@ func TestIdleSessionOfAnUnreachablePrimaryFollowsAFailover(t *testing.T) {
 	r.Timeouts.HandOverWait = 0
 	r.cut()
 	r.request("a")
-	r.pass(r.Timeouts.Forgotten)
+	r.pass(r.Timeouts.Forgotten + outageMin)
 	r.Reroute(nil)
 	if r.session.phase != greeting {
 		t.Errorf("the phase is %d", r.session.phase)
