@@ -28,6 +28,8 @@ type absentees struct {
 	reviewedMs      clock.Instant
 	// hasWarned is true if the log says that some have had to give way, until none is absent.
 	hasWarned bool
+	// hasReturned is true once a client has come back, so that ordinary clients may fill maxclients-reserved.
+	hasReturned bool
 }
 
 // absentMemory is the memory of one absent client, or of all.
@@ -152,6 +154,7 @@ func (f *Front) setAbsent(c *Client, isAbsent bool) {
 		f.absentees.add(c, 1)
 	default:
 		f.endAbsence(c)
+		f.absentees.hasReturned = true
 		c.ActiveMs = f.Now() // What was stuck on its link must get through before it can time out.
 	}
 	f.AccountMemory(c)

@@ -40,8 +40,8 @@ func (f *Front) Reserve() func(remote string) int64 {
 func (f *Front) HasRoom(priority bool, emptyLinks int) bool {
 	c := f.Config
 	all := int64(absence.Counted(f.Clients.Len()+emptyLinks, f.absentees.count, int(c.Maxclients)))
-	if all >= c.Maxclients {
-		return false
+	if all >= c.Maxclients { // Sessions that have returned on top of the limit must not lock replicas and operators out.
+		return priority && f.absentees.hasReturned && f.unusedReserve() > 0
 	}
 	ordinary := all - int64(f.Clients.PriorityLen()-f.absentees.priority)
 	return priority || !c.PrioritySubnets.Any() || ordinary < c.Maxclients-c.MaxclientsReserved

@@ -137,6 +137,22 @@ func TestIdleAbsentSessionGivesUpItsPlace(t *testing.T) {
 	d.sees("evicted_absent_clients:1", "absent_clients:1", "pubsub_clients:1")
 }
 
+func TestReturningSessionsLeaveTheReserveFree(t *testing.T) {
+	n := newNode(t).serve()
+	subscriber := n.subscribe("c")
+	n.silence(subscriber)
+	d := n.direct()
+	says(t, d.do("CONFIG", "SET", "priority-subnets", "192.0.2.1", "maxclients-reserved", "1"), "OK")
+	n.batch(func() { n.Config.Maxclients = 2 })
+	subscriber.expectPings(time.Hour)
+	n.awaitAbsent(0)
+	n.batch(func() {
+		if f := n.Engine.Front; f.Clients.Len() != 2 || !f.HasRoom(true, 0) || f.HasRoom(false, 0) {
+			t.Errorf("with %d clients, the reserve is not for priority clients alone", f.Clients.Len())
+		}
+	})
+}
+
 func TestSubscribersOfEarlierLossesKeepNoClientOut(t *testing.T) {
 	n := newNode(t).serve()
 	d := n.direct()
