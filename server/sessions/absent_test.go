@@ -147,7 +147,7 @@ func TestReturningSessionsLeaveTheReserveFree(t *testing.T) {
 	subscriber.expectPings(time.Hour)
 	n.awaitAbsent(0)
 	n.batch(func() {
-		if f := n.Engine.Front; f.Clients.Len() != 2 || !f.HasRoom(true, 0) || f.HasRoom(false, 0) {
+		if f := &n.Engine.Front; f.Clients.Len() != 2 || !f.HasRoom(true, 0) || f.HasRoom(false, 0) {
 			t.Errorf("with %d clients, the reserve is not for priority clients alone", f.Clients.Len())
 		}
 	})
