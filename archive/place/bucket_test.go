@@ -125,7 +125,7 @@ func TestGetResumes(t *testing.T) {
 	wantObject(t, p, "a", noise(5500))
 	ignoresRanges.Store(true)
 	_, err := read(t.Context(), p, "a")
-	wantError(t, err, "did not send the rest")
+	wantError(t, err, "unexpected EOF")
 }
 
 func TestParallelGetsKeepTheirConnections(t *testing.T) {

@@ -15,7 +15,7 @@ func (b *bucket) Get(ctx context.Context, name string) (io.ReadCloser, error) {
 		return nil, err
 	}
 	d := &download{ctx: ctx, bucket: b, name: name}
-	if err := retry(ctx, d.open); err != nil {
+	if err := b.retry(ctx, d.open); err != nil {
 		return nil, b.explain("read", name, err)
 	}
 	return d, nil
@@ -32,20 +32,28 @@ type download struct {
 	body io.ReadCloser
 }
 
+var errOtherRest = errors.New("the connection broke, and the service did not send the rest of the same object")
+
 func (d *download) open() error {
 	var options minio.GetObjectOptions
 	isResuming := d.offset > 0
 	if isResuming {
 		options.Set("Range", fmt.Sprintf("bytes=%d-", d.offset))
 	}
-	body, object, header, err := d.bucket.core.GetObject(d.ctx, d.bucket.name, d.bucket.prefix+d.name, options)
+	body, object, header, err := d.bucket.core().GetObject(d.ctx, d.bucket.name, d.bucket.prefix+d.name, options)
 	if err != nil {
 		return err
 	}
-	isRest := object.ETag == d.tag && strings.HasPrefix(header.Get("Content-Range"), fmt.Sprintf("bytes %d-", d.offset))
-	if isResuming && !isRest {
+	switch part := header.Get("Content-Range"); {
+	case !isResuming:
+	case object.ETag != d.tag, part != "" && !strings.HasPrefix(part, fmt.Sprintf("bytes %d-", d.offset)):
+		err = errOtherRest
+	case part == "": // A proxy may know no ranges.
+		_, err = io.CopyN(io.Discard, body, d.offset)
+	}
+	if err != nil {
 		_ = body.Close()
-		return errors.New("the connection broke, and the service did not send the rest of the same object")
+		return err
 	}
 	d.body, d.tag = body, object.ETag
 	return nil
@@ -53,7 +61,7 @@ func (d *download) open() error {
 
 func (d *download) Read(p []byte) (n int, err error) {
 	isAtEnd := false
-	err = retry(d.ctx, func() (err error) {
+	err = d.bucket.retry(d.ctx, func() (err error) {
 		if d.body == nil {
 			if err := d.open(); err != nil {
 				return err

@@ -1,6 +1,7 @@
 package place
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/hex"
@@ -13,6 +14,8 @@ import (
 	"path/filepath"
 	"strings"
 	"sync/atomic"
+
+	"golang.org/x/sys/unix"
 )
 
 const (
@@ -34,8 +37,8 @@ func (f *folder) String() string { return f.root }
 func (f *folder) path(name string) string { return filepath.Join(f.root, name) }
 
 func (f *folder) Prepare(ctx context.Context) (string, error) {
-	if id := f.id.Load(); id != nil {
-		return *id, f.checkRoot()
+	if id, err := f.id.Load(), f.checkRoot(); id != nil && !errors.Is(err, ErrReplaced) {
+		return *id, err
 	}
 	id, err := f.readID()
 	if errors.Is(err, fs.ErrNotExist) {
@@ -51,6 +54,9 @@ func (f *folder) Prepare(ctx context.Context) (string, error) {
 
 // create makes the root and its id. If several processes do so at once, all get the id of the first.
 func (f *folder) create(ctx context.Context) (string, error) {
+	if err := checkMounted(f.root); err != nil {
+		return "", err
+	}
 	if err := makeFolders("/", f.root); err != nil {
 		return "", err
 	}
@@ -82,13 +88,16 @@ func (f *folder) checkRoot() error {
 	if prepared == nil {
 		_, err := os.Stat(f.root)
 		if errors.Is(err, fs.ErrNotExist) {
-			return fmt.Errorf("the folder %s does not exist", f.root)
+			return cmp.Or(checkMounted(f.root), fmt.Errorf("the folder %s does not exist", f.root))
 		}
 		return err
 	}
 	id, err := f.readID()
-	if errors.Is(err, fs.ErrNotExist) || err == nil && id != *prepared {
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
 		return fmt.Errorf("the folder %s was removed, replaced or unmounted", f.root)
+	case err == nil && id != *prepared:
+		return fmt.Errorf("the folder %s was removed, replaced or unmounted: %w", f.root, ErrReplaced)
 	}
 	return err
 }
@@ -141,20 +150,44 @@ func (f *folder) Get(ctx context.Context, name string) (io.ReadCloser, error) {
 	if err := errors.Join(ctx.Err(), checkNames(name)); err != nil {
 		return nil, err
 	}
-	file, err := os.Open(f.path(name))
-	if err == nil {
-		return file, nil
+	file, err := readAsOwner(f.root, func() (*os.File, error) {
+		file, err := os.Open(f.path(name))
+		if err != nil {
+			err = cmp.Or(f.checkRoot(), markUnreadable(err))
+		}
+		return file, err
+	})
+	if err != nil {
+		return nil, err
 	}
-	if rootErr := f.checkRoot(); rootErr != nil {
-		return nil, rootErr
+	return storedFile{file}, nil
+}
+
+// storedFile is an object that is being read.
+type storedFile struct{ file *os.File }
+
+func (s storedFile) Read(b []byte) (int, error) {
+	n, err := s.file.Read(b)
+	return n, markUnreadable(err)
+}
+
+func (s storedFile) Close() error { return s.file.Close() }
+
+func markUnreadable(err error) error {
+	if errors.Is(err, fs.ErrPermission) || errors.Is(err, unix.EIO) || errors.Is(err, unix.EISDIR) {
+		return fmt.Errorf("%w: %w", ErrUnreadable, err)
 	}
-	return nil, err
+	return err
 }
 
 func (f *folder) List(ctx context.Context, name string) ([]Entry, error) {
 	if err := errors.Join(ctx.Err(), checkFolderName(name)); err != nil {
 		return nil, err
 	}
+	return readAsOwner(f.root, func() ([]Entry, error) { return f.list(name) })
+}
+
+func (f *folder) list(name string) ([]Entry, error) {
 	files, err := os.ReadDir(f.path(name))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err

@@ -20,9 +20,16 @@ const (
 	idleTimeMax = 15 * time.Second
 	// silenceMax is how long an ordinary request may go without progress.
 	silenceMax = 10 * time.Second
+	// listingSilenceMax is the same for a listing. In a versioned bucket, that passes the marker of every deleted object.
+	listingSilenceMax = 5 * time.Minute
 	// abortTimeMax bounds the removal of a failed upload's parts, which may delay a shutdown.
 	abortTimeMax = 2 * time.Second
 
 	attemptsMax = 4
 	firstPause  = 100 * time.Millisecond
+	pauseMax    = 5 * time.Second
+	// quietMax is how long a reader's request may keep failing before the user is told.
+	quietMax = time.Second
+	// OutageMax is how long a reader repeats a request.
+	OutageMax = 15 * time.Minute
 )

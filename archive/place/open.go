@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"strings"
 )
@@ -25,7 +26,53 @@ func Open(address string, o S3Options) (Place, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &folder{root: root}, nil
+	f := &folder{root: root}
+	if _, err := os.Stat(f.path(idFile)); err == nil { // An archive that has been made there must keep working.
+		return f, nil
+	}
+	if rest, isHome := strings.CutPrefix(address+"/", "~/"); isHome { // No shell expands it after = or in a unit.
+		home, err := os.UserHomeDir()
+		if err != nil {
+			return nil, fmt.Errorf("cannot tell what ~ stands for, so give the whole path: %w", err)
+		}
+		return &folder{root: filepath.Join(home, rest)}, nil
+	}
+	if doubt := doubtAbout(address); doubt != "" {
+		return nil, fmt.Errorf("%s %s. If you do mean a folder on this machine, write %s", address, doubt, root)
+	}
+	return f, nil
+}
+
+// Doubt returns a warning if p is a folder on this machine although its address looks like something else, or "".
+func Doubt(p Place, address string) string {
+	if root, _ := filepath.Abs(address); p.String() == root && doubtAbout(address) != "" {
+		return fmt.Sprintf("%s is taken as the folder %s on this machine, since that holds an archive", address, root)
+	}
+	return ""
+}
+
+// doubtAbout says what an address that is no URL seems to be, unless that is a folder.
+func doubtAbout(address string) string {
+	first, _, _ := strings.Cut(address, "/")
+	switch lower := strings.ToLower(address); {
+	case strings.HasPrefix(lower, "s3//"), strings.HasPrefix(lower, "s3;"), strings.HasPrefix(lower, "arn:"),
+		strings.HasSuffix(strings.ToLower(first), ".amazonaws.com"):
+		return "looks like a bucket, which is written s3://bucket/prefix"
+	case strings.Contains(first, ":"), strings.HasPrefix(address, `\\`), isShare(address):
+		return "looks like a folder on another machine: mount it, and give the mount point"
+	case strings.IndexAny(address, "~$%\"' ") == 0:
+		return "begins with a sign that a shell would have replaced"
+	}
+	return ""
+}
+
+// isShare reports whether an address has the form //host/share. A script that has put a slash too many before an
+// existing folder does not mean one.
+func isShare(address string) bool {
+	rest, ok := strings.CutPrefix(address, "//")
+	host, _, _ := strings.Cut(rest, "/")
+	_, err := os.Stat("/" + host)
+	return ok && err != nil
 }
 
 // checkNames refuses paths that would lead out of the place, or that List would hide.

@@ -3,6 +3,7 @@ package place
 
 import (
 	"context"
+	"errors"
 	"io"
 )
 
@@ -17,7 +18,8 @@ type Place interface {
 	// Put stores an object durably. It appears whole or not at all. The caller uses a name for one content only, but may
 	// repeat a Put that has failed. If that had taken effect after all, the object is left as it is.
 	Put(ctx context.Context, name string, content *io.SectionReader) error
-	// Get opens an object. The error for a missing one wraps fs.ErrNotExist.
+	// Get opens an object. The error for a missing one wraps fs.ErrNotExist. That of Get or of a read may wrap
+	// ErrUnreadable.
 	Get(ctx context.Context, name string) (io.ReadCloser, error)
 	// List returns what is directly in a folder, sorted by name. The root is "". Any other folder that does not exist is
 	// empty.
@@ -25,6 +27,13 @@ type Place interface {
 	// Delete removes the objects that exist, in about the given order. A folder goes with its last object.
 	Delete(ctx context.Context, names []string) error
 }
+
+// ErrUnreadable says that the place works, but does not hand out one object, as from cold storage.
+var ErrUnreadable = errors.New("the place does not hand it out")
+
+// ErrReplaced says that another archive has taken the place of the prepared one, as when its mount has come late.
+// A further Prepare accepts it.
+var ErrReplaced = errors.New("it holds another archive now")
 
 // Entry is an object or a folder.
 type Entry struct {
@@ -38,6 +47,8 @@ type Entry struct {
 type S3Options struct {
 	// Endpoint is the URL of a service other than Amazon's.
 	Endpoint, Region string
+	// Addressing is "path" or "virtual": whether requests have the bucket's name in their path or in their host name.
+	Addressing string
 	// CredentialsFile is in the format of ~/.aws/credentials.
 	CredentialsFile string
 	// UsesInstance allows asking the cloud for the credentials of the machine or pod.

@@ -46,26 +46,41 @@ func openBucket(address string, o S3Options) (Place, error) {
 	if err != nil {
 		return nil, err
 	}
-	core, err := minio.NewCore(endpoint.Host, &minio.Options{
-		Creds:     credentials.New(provider),
-		Secure:    endpoint.Scheme == "https",
-		Transport: transport,
-		Region:    cmp.Or(o.Region, os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION")),
+	lookup, err := o.lookup()
+	if err != nil {
+		return nil, err
+	}
+	b := &bucket{endpoint: endpoint, name: name, prefix: prefix, options: minio.Options{
+		Creds:        credentials.New(provider),
+		Secure:       endpoint.Scheme == "https",
+		Transport:    transport,
+		BucketLookup: lookup,
 		// This counts attempts. The library would repeat a PUT without asking whether it had taken effect.
 		MaxRetries: 1,
-	})
-	if err != nil {
-		return nil, fmt.Errorf("cannot use the S3 endpoint: %w", err)
+	}}
+	return b, b.connect(cmp.Or(o.Region, os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION")))
+}
+
+func (o S3Options) lookup() (minio.BucketLookupType, error) {
+	switch given := cmp.Or(o.Addressing, os.Getenv("AWS_S3_ADDRESSING_STYLE")); strings.ToLower(given) {
+	case "", "auto":
+		return minio.BucketLookupAuto, nil
+	case "path":
+		return minio.BucketLookupPath, nil
+	case "virtual":
+		return minio.BucketLookupDNS, nil
+	default:
+		return 0, fmt.Errorf("the addressing of S3 must be path, virtual or auto, and not %q", given)
 	}
-	// As in Amazon's tools. Private endpoints of a VPC may not serve the dual-stack names.
-	core.SetS3EnableDualstack(strings.EqualFold(os.Getenv("AWS_USE_DUALSTACK_ENDPOINT"), "true"))
-	return &bucket{core: core, name: name, prefix: prefix}, nil
 }
 
 func (o S3Options) endpoint() (*url.URL, error) {
 	given := cmp.Or(o.Endpoint, os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"))
 	if strings.Contains(given, "@") {
 		return nil, errors.New("the S3 endpoint must not contain credentials: " + credentialsAdvice)
+	}
+	if given != "" && !strings.Contains(given, "://") { // Services print their endpoints as bare names.
+		given = "https://" + given
 	}
 	endpoint, err := url.Parse(cmp.Or(given, "https://s3.amazonaws.com"))
 	if err != nil || endpoint.Scheme != "http" && endpoint.Scheme != "https" || endpoint.RequestURI() != "/" {

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"valkey/archive/place"
+	"valkey/testenv/fakes3"
 )
 
 func write(t *testing.T, text string) (path string) {
@@ -42,11 +43,22 @@ func TestOpenNamesTheCauseAndNoSecret(t *testing.T) {
 		"s3://bucket?secret=hush": "--s3-endpoint",
 		"s3://localhost:9000/a":   "--s3-endpoint",
 		"s3://bucket":             "no credentials",
+		"s3//bucket":              "looks like a bucket",
+		"b.s3.amazonaws.com/a":    "looks like a bucket",
+		"nas:/export":             "another machine",
+		"root@nas:archive":        "another machine",
+		"//nas/share":             "another machine",
+		`\\nas\share`:             "another machine",
+		"$HOME/archive":           "a shell",
+		"~other/archive":          "a shell",
 	} {
 		refuses(address, place.S3Options{}, cause)
 	}
 	for cause, options := range map[string]place.S3Options{
-		"must be https://":             {Endpoint: "localhost:9000"},
+		"must be https://":             {Endpoint: "ftp://localhost:9000"},
+		"path, virtual or auto":        {Addressing: "dns", CredentialsFile: write(t, fakes3.Credentials)},
+		"no aws_secret_access_key":     {CredentialsFile: write(t, "[default]\naws_access_key_id = hush")},
+		"one of [shop]":                {CredentialsFile: write(t, "[shop]\naws_access_key_id = hush")},
 		"without a path":               {Endpoint: "http://localhost/bucket"},
 		"must not contain credentials": {Endpoint: "http://key:hush@localhost"},
 		"no such file":                 {CredentialsFile: "missing"},
@@ -83,6 +95,35 @@ func TestVariablesAndARotatedFile(t *testing.T) {
 	wantSignature(t, p, "Credential=old/")
 	must(t, os.WriteFile(file, []byte(profile+"new"), 0o600))
 	wantSignature(t, p, "Credential=new/")
+}
+
+func TestCredentialsAsPeopleWriteThem(t *testing.T) {
+	service := httptest.NewServer(echoSignature)
+	defer service.Close()
+	for _, text := range []string{
+		"[default]\nAWS_ACCESS_KEY_ID = key\nAWS_SECRET_ACCESS_KEY = x\n",
+		"[default]\naws_access_key_id = key # new\naws_secret_access_key = x\n\n[old]\nrotated in March\n",
+		"export AWS_ACCESS_KEY_ID='key'\nexport AWS_SECRET_ACCESS_KEY=\"x\"\n",
+		"\ufeff[Default]\r\naws_access_key_id=key\r\naws_secret_access_key=x\r\n",
+	} {
+		setEnv(t, "AWS_ENDPOINT_URL="+service.URL, "AWS_REGION=north", "AWS_SHARED_CREDENTIALS_FILE="+write(t, text))
+		wantSignature(t, open(t, inBucket), "Credential=key/")
+	}
+}
+
+func TestOddFolders(t *testing.T) {
+	here, home := t.TempDir(), t.TempDir()
+	t.Chdir(here)
+	t.Setenv("HOME", home)
+	prepare(t, open(t, "./nas:/export"))
+	for address, want := range map[string]string{
+		"~/a": home + "/a", "a/b:c": here + "/a/b:c", "/" + home: home, "nas:/export": here + "/nas:/export",
+	} {
+		p := open(t, address)
+		if doubt := place.Doubt(p, address); p.String() != want || (doubt != "") != (address == "nas:/export") {
+			t.Errorf("%s is %s, with the warning %q", address, p, doubt)
+		}
+	}
 }
 
 func TestInstanceCredentialsNeedTheirOption(t *testing.T) {

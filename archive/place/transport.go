@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -48,13 +49,22 @@ func dial(ctx context.Context, network, address string) (net.Conn, error) {
 	return conn, err
 }
 
+var errSilent = errors.New("the service was silent")
+
+type patienceKey struct{}
+
+// withPatience replaces silenceMax for the requests of a context.
+func withPatience(ctx context.Context, patience time.Duration) context.Context {
+	return context.WithValue(ctx, patienceKey{}, patience)
+}
+
 // watchdog ends requests that make no progress. One that does may take any time.
 type watchdog struct{ next http.RoundTripper }
 
 func (w watchdog) RoundTrip(request *http.Request) (*http.Response, error) {
 	patience := patienceFor(request)
 	ctx, cancel := context.WithCancelCause(request.Context())
-	end := func() { cancel(fmt.Errorf("the service was silent for %v", patience)) }
+	end := func() { cancel(fmt.Errorf("%w for %v", errSilent, patience)) }
 	// The request's body may be read, and so set the alarm again, after the answer has come.
 	var isAnswered atomic.Bool
 	alarm := time.AfterFunc(patience, func() {
@@ -80,6 +90,9 @@ func (w watchdog) RoundTrip(request *http.Request) (*http.Response, error) {
 // patienceFor allows for the service's work before it answers: a second for each megabyte to store, and more for a
 // POST, which joins parts or deletes many objects.
 func patienceFor(request *http.Request) time.Duration {
+	if patience, ok := request.Context().Value(patienceKey{}).(time.Duration); ok {
+		return patience
+	}
 	if request.Method == http.MethodPost && request.ContentLength > 0 {
 		return 6 * silenceMax
 	}

@@ -16,7 +16,7 @@ func (b *bucket) Put(ctx context.Context, name string, content *io.SectionReader
 		return err
 	}
 	key := b.prefix + name
-	err := retry(ctx, func() error {
+	err := b.retry(ctx, func() error {
 		if _, isRepeated := b.doubtful.LoadOrStore(key, true); isRepeated {
 			if exists, err := b.has(ctx, key, content.Size()); exists || err != nil {
 				return err
@@ -36,7 +36,7 @@ func (b *bucket) Put(ctx context.Context, name string, content *io.SectionReader
 // has asks by a listing. A HEAD would need the right to read, and its refusals do not say why.
 func (b *bucket) has(ctx context.Context, key string, bytes int64) (bool, error) {
 	options := minio.ListObjectsOptions{Prefix: key, Recursive: true, FetchOwner: new(false)}
-	for object := range b.core.ListObjectsIter(ctx, b.name, options) {
+	for object := range b.core().ListObjectsIter(ctx, b.name, options) {
 		switch {
 		case object.Err != nil:
 			return false, object.Err
@@ -56,12 +56,12 @@ func (b *bucket) putWhole(ctx context.Context, key string, content *io.SectionRe
 	}
 	// The option turns off the signing of chunks, which not all services know. The signature covers shaSum.
 	options := minio.PutObjectOptions{DisableContentSha256: true}
-	_, err = b.core.PutObject(ctx, b.name, key, fromStart(content), content.Size(), md5Sum, shaSum, options)
+	_, err = b.core().PutObject(ctx, b.name, key, fromStart(content), content.Size(), md5Sum, shaSum, options)
 	return err
 }
 
 func (b *bucket) putInParts(ctx context.Context, key string, content *io.SectionReader) (err error) {
-	upload, err := b.core.NewMultipartUpload(ctx, b.name, key, minio.PutObjectOptions{})
+	upload, err := b.core().NewMultipartUpload(ctx, b.name, key, minio.PutObjectOptions{})
 	if err != nil {
 		return err
 	}
@@ -83,7 +83,7 @@ func (b *bucket) putInParts(ctx context.Context, key string, content *io.Section
 		b.abort(ctx, key, upload)
 		return nil
 	}
-	_, err = b.core.CompleteMultipartUpload(ctx, b.name, key, upload, stored, minio.PutObjectOptions{})
+	_, err = b.core().CompleteMultipartUpload(ctx, b.name, key, upload, stored, minio.PutObjectOptions{})
 	return err
 }
 
@@ -95,8 +95,8 @@ func (b *bucket) putPart(ctx context.Context, key, upload string, number int, pa
 	}
 	options := minio.PutObjectPartOptions{Md5Base64: md5Sum, Sha256Hex: shaSum, DisableContentSha256: true}
 	var stored minio.ObjectPart
-	err = retry(ctx, func() (err error) {
-		stored, err = b.core.PutObjectPart(ctx, b.name, key, upload, number, fromStart(part), part.Size(), options)
+	err = b.retry(ctx, func() (err error) {
+		stored, err = b.core().PutObjectPart(ctx, b.name, key, upload, number, fromStart(part), part.Size(), options)
 		return err
 	})
 	return stored.ETag, err
@@ -106,7 +106,7 @@ func (b *bucket) putPart(ctx context.Context, key, upload string, number int, pa
 func (b *bucket) abort(ctx context.Context, key, upload string) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), abortTimeMax)
 	defer cancel()
-	_ = b.core.AbortMultipartUpload(ctx, b.name, key, upload)
+	_ = b.core().AbortMultipartUpload(ctx, b.name, key, upload)
 }
 
 // checksums returns the values for Content-MD5, which locked buckets require, and for the signature.
