@@ -15,6 +15,14 @@ var (
 	zonePattern = regexp.MustCompile(`^(.*?\d:\d\d(?::\d\d(?:[.,]\d+)?)?) ?([A-Za-z+-].*)$`)
 	// offsetPattern matches "+01:00", "-0800", "UTC+1" and Go's "+0100 CET".
 	offsetPattern = regexp.MustCompile(`^(?:UTC|GMT)?([+-])(\d\d?)(?::?([0-5]\d))?(?: [A-Z]+)?$`)
+
+	// compactPattern matches "20270103T113850Z", also within the name of an archive's chain.
+	compactPattern = regexp.MustCompile(`^(?:[\w-]+-)?(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)(Z)(?:-[0-9a-f]{8})?$`)
+	weekdayPattern = regexp.MustCompile(`^(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun),? `)
+	// monthFirstPattern matches "Jan 4 21:12:32 UTC 2027", in which the zone and the year may be missing.
+	monthFirstPattern = regexp.MustCompile(`^([A-Z][a-z]{2}) (\d\d?) (\d\d?:[\d:.]+)(.*?)(?: (\d{4}))?$`)
+	// twelveHoursPattern matches a text with a time such as "09:12:32 PM".
+	twelveHoursPattern = regexp.MustCompile(`^(.* |)(0?[1-9]|1[0-2])(:[\d:.]+) ?([AaPp])[Mm]( .*|)$`)
 )
 
 // layouts are the accepted formats: ISO 8601, that of the server's log, and a time of day. Seconds may have a fraction.
@@ -46,8 +54,8 @@ func ParseTime(text string, now time.Time) (time.Time, error) {
 	if strings.EqualFold(text, "now") {
 		return now, nil
 	}
-	clock, zone := text, now.Location()
-	if m := zonePattern.FindStringSubmatch(text); m != nil {
+	clock, zone := inUsualOrder(text, now), now.Location()
+	if m := zonePattern.FindStringSubmatch(clock); m != nil {
 		var err error
 		if zone, err = parseZone(m[2], now); err != nil {
 			return now, err
@@ -61,6 +69,33 @@ func ParseTime(text string, now time.Time) (time.Time, error) {
 	}
 	return now, fmt.Errorf("cannot read the time %q: write it like '2026-12-27 14:30:00', '2026-12-27T14:30:00+01:00', "+
 		"'14:30 Europe/Berlin', '10 minutes ago' or in Unix seconds", text)
+}
+
+// inUsualOrder rewrites the times of date, of journalctl and of an archive's names, so that a layout and a zone match.
+func inUsualOrder(text string, now time.Time) string {
+	if m := compactPattern.FindStringSubmatch(text); m != nil {
+		return fmt.Sprintf("%s-%s-%s %s:%s:%s %s", m[1], m[2], m[3], m[4], m[5], m[6], m[7])
+	}
+	text = weekdayPattern.ReplaceAllString(text, "")
+	if m := monthFirstPattern.FindStringSubmatch(text); m != nil {
+		year := m[5]
+		if year == "" { // A journal's line is of the last twelve months.
+			year = strconv.Itoa(now.Year())
+			if day, err := time.Parse("Jan 2 2006", m[1]+" "+m[2]+" "+year); err != nil || day.After(now.AddDate(0, 0, 1)) {
+				year = strconv.Itoa(now.Year() - 1)
+			}
+		}
+		text = m[2] + " " + m[1] + " " + year + " " + m[3] + m[4]
+	}
+	if m := twelveHoursPattern.FindStringSubmatch(text); m != nil {
+		hour, _ := strconv.Atoi(m[2]) // The pattern has matched only digits.
+		hour %= 12
+		if strings.EqualFold(m[4], "p") {
+			hour += 12
+		}
+		text = fmt.Sprintf("%s%02d%s%s", m[1], hour, m[3], m[5])
+	}
+	return text
 }
 
 // parseZone parses a time zone. It refuses abbreviations other than UTC's and the machine's, as most stand for several
