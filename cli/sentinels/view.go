@@ -372,7 +372,7 @@ func (k *knowledge) groupStatus(w io.Writer, st Row) {
 }
 
 // observations are the kinds of history entry that only record a fact, rather than a decision.
-var observations = []string{"watch", "report", "remark", "task", "task-end", "backup"}
+var observations = []string{"watch", "report", "remark", "task", "task-end", "backup", "archives"}
 
 // when formats the time of the history entry d in the local time zone.
 func when(d Row) string {

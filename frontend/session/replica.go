@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"valkey/internal/clock"
+	"valkey/protocol/archival"
 )
 
 // ReplicaState is a replica's progress in synchronizing with this server.
@@ -104,6 +105,8 @@ type Archiver struct {
 	Place, ID uint64
 	// Newest is the Unix time of the last second that can be restored, or 0 if it knows none.
 	Newest int64
+	// Verdict says whether that restore would work.
+	Verdict archival.Verdict
 }
 
 // BusAddress is an address on the cluster bus.

@@ -12,7 +12,6 @@ import (
 	"valkey/server/commands/info"
 	"valkey/server/commands/replication"
 	"valkey/server/engine"
-	"valkey/server/engine/change"
 	"valkey/server/repl"
 )
 
@@ -32,6 +31,7 @@ type Archivers struct {
 	links []*archiver
 	// stampEnd is where the last stamp ends.
 	stampEnd int64
+	told     toldArchives
 }
 
 // archiver is one link. It implements repl.Feed.
@@ -86,7 +86,8 @@ func (as *Archivers) synchronize(cl *session.Client, conn *netloop.Conn, y engin
 		return errManyArchivers
 	}
 	verdict, offset := "CONTINUE", y.Offset-1
-	if h.Can(y.ID, y.Offset) != repl.Continue || !h.IsStamped(offset) {
+	// The stream is unbroken wherever it is stamped, also across more failovers than a replica can resume over.
+	if !h.Includes(y.ID, offset) || !h.IsStamped(offset) || h.Can(h.ID(), y.Offset) != repl.Continue {
 		verdict, offset = "BEGIN", h.Offset()
 	}
 	a := &archiver{follower: p.newFollower(cl, conn)}
@@ -191,25 +192,4 @@ func (as *Archivers) dropAll() {
 	for _, a := range slices.Backward(as.links) {
 		as.p.Engine.Front.Kill(a.client)
 	}
-}
-
-// ArchiverOf returns the id of the archiver that writes to a place, or 0 if none is connected.
-func (as *Archivers) ArchiverOf(place uint64) uint64 {
-	if a := as.linkOf(place); a != nil {
-		return a.Archiver.ID
-	}
-	return 0
-}
-
-// ForgetArchives makes the fleet forget the archives that have no archiver, and returns their number.
-func (as *Archivers) ForgetArchives() (int, error) {
-	if !as.p.Engine.Changes.Allows(change.Message) || as.p.Engine.Busy() {
-		return 0, errCannotForget
-	}
-	known := as.p.history.Stamp().Archives
-	kept := slices.DeleteFunc(slices.Clone(known), func(a repl.Archive) bool { return as.linkOf(a.Place) == nil })
-	if len(kept) < len(known) {
-		as.stamp(kept)
-	}
-	return len(known) - len(kept), nil
 }

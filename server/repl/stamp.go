@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"valkey/frontend/resp"
+	"valkey/protocol/archival"
 	"valkey/protocol/syncset"
 )
 
@@ -33,7 +34,7 @@ type Archive struct {
 }
 
 // ArchivesMax is how many archives a fleet knows at a time.
-const ArchivesMax = 16
+const ArchivesMax = archival.PlacesMax
 
 const (
 	stampWord     = "STAMP "

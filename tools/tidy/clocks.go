@@ -35,7 +35,8 @@ var wallUsers = []string{
 	"server/commands/search/change.go", "server/commands/search/merge.go", "quorum/core/consensus.go",
 	"server/cluster/nodesfile/", "sentinel/ledger/", "cli/dumps/dump.go", "server/aof/reach.go",
 	"server/persist/replaced.go", "server/persist/storage.go", "cli/tasks/keyrestore.go",
-	"server/strict/presence.go", "server/primary/archivers.go", "server/commands/info/archives.go",
+	"server/strict/presence.go", "server/primary/archivers.go", "server/primary/archives.go",
+	"archive/replay/choice.go",
 	"cmd/internal/archiving/settings.go", "server/commands/persistence/forecast.go",
 	// Certificates.
 	"frontend/certs/", "server/certificates.go", "server/commands/info/tls.go",

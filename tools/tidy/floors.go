@@ -15,7 +15,7 @@ const floorT = 100
 var forAllTests = []string{"testenv", "internal/vfs/vfstest"}
 
 // floorMain is the import layer ("floor") of the main packages in cmd.
-const floorMain = 10
+const floorMain = 11
 
 // room is a package, or a tree of packages, with the rules for what it may import. Rooms are stacked in numbered floors
 // (layers), and imports go downwards. ARCHITECTURE.md draws the same picture.
@@ -40,6 +40,7 @@ var anyRoom = []string{
 	"internal/splitmix", "internal/textfile", "internal/wake", "internal/golden", "internal/crmath", "internal/searched",
 	"internal/clock", "protocol/syncset", "protocol/outlook", "protocol/keep", "frontend/netloop/flow",
 	"protocol/mux", "frontend/timers", "internal/bytequeue", "protocol/shardlist", "frontend/rejoin", "frontend/absence",
+	"protocol/archival",
 }
 
 // controlPlane and dataPlane must not import each other. They share only frontend, protocol, configs and testenv.
@@ -120,6 +121,7 @@ var rooms = []room{
 	{path: "internal/names", floor: 1, may: []string{"internal/identity"}},
 	{path: "internal/sockets", floor: 0, may: []string{}},
 	{path: "frontend/resp", floor: 0, may: []string{}, pure: true},
+	{path: "protocol/archival", floor: 0, may: []string{}, pure: true},
 	{path: "protocol/mux", floor: 0, may: []string{}, pure: true},
 	{path: "protocol/outlook", floor: 0, may: []string{}, pure: true},
 	{path: "frontend/rejoin", floor: 0, may: []string{}, pure: true},
@@ -328,8 +330,8 @@ var rooms = []room{
 	{path: "archive/place", floor: 1, may: []string{"internal/vfs"}},
 	{path: "archive/object", floor: 1, may: []string{}},
 	{path: "archive/catalog", floor: 4, may: []string{"archive/object", "archive/place", "server/aof"}},
-	{path: "archive/follow", floor: 5, never: controlPlane},
 	{path: "archive/replay", floor: 9, never: controlPlane},
+	{path: "archive/follow", floor: 10, never: controlPlane}, // Its tests restore what it has stored.
 	{path: "cmd/...", floor: floorMain, same: true},
 
 	{path: "frontend/command/commandtest", floor: floorT},

@@ -9,6 +9,7 @@ import (
 	"valkey/frontend/session"
 	"valkey/internal/hosts"
 	"valkey/internal/integer"
+	"valkey/protocol/archival"
 	"valkey/protocol/outlook"
 	"valkey/protocol/syncset"
 	"valkey/server/cluster/routing"
@@ -82,7 +83,7 @@ func replconf(c *engine.Call) error {
 		case c.Is(i, "capa"):
 			capability(c, r, value)
 		case c.Is(i, "archiver"):
-			err = introduceArchiver(c, r, value)
+			answer, err = introduceArchiver(c, r, value)
 		case c.Is(i, "archives") && c.Is(i+1, "forget"):
 			return forgetArchives(c)
 		case c.Is(i, "ack"):
@@ -247,6 +248,9 @@ func acknowledge(c *engine.Call, r *session.Replica, i int) {
 	}
 	if r.Archiver != nil && i+3 < len(c.Argv) && c.Is(i+2, "newest") {
 		r.Archiver.Newest, _ = integer.Parse(c.Argv[i+3]) // An invalid time counts as none.
+		if i+5 < len(c.Argv) && c.Is(i+4, "verdict") {
+			r.Archiver.Verdict = archival.ParseVerdict(string(c.Argv[i+5]))
+		}
 	}
 	r.AckMs = c.Now()
 	c.Server.Replicas.Acknowledged(c.Client)

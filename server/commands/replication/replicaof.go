@@ -10,6 +10,7 @@ import (
 	"valkey/frontend/session"
 	"valkey/internal/hosts"
 	"valkey/internal/integer"
+	"valkey/protocol/archival"
 	"valkey/protocol/outlook"
 	"valkey/protocol/shardlist"
 	"valkey/protocol/syncset"
@@ -72,13 +73,16 @@ func replicaOf(c *engine.Call) error {
 }
 
 // obey handles an order that a sentinel sends as an argument of REPLICAOF: to show that the server lives, to rehearse a
-// failover's connections, to know a strict cluster's members, or an order of strict mode.
+// failover's connections, to know a strict cluster's members, to expect archives, or an order of strict mode.
 func obey(c *engine.Call, word string) error {
 	if word == outlook.LivenessOrder {
 		return showLife(c)
 	}
 	if outlook.IsOrder(word) {
 		return rehearse(c, word)
+	}
+	if places, ok := archival.ParseOrder(word); ok {
+		return expectArchives(c, places)
 	}
 	if shard := routing.ShardOf(c.Server); shard != nil && shardlist.IsOrder(word) {
 		return learnMembers(c, shard, word)
