@@ -127,6 +127,7 @@ var sentences = map[string]string{
 	"task":         "%s admits a task: ",
 	"task-end":     "%s notes the end of a task: ",
 	"backup":       "%s notes the latest backup: ",
+	"archives":     "%s notes the archives that are expected: ",
 	"refound":      "%s finds half of the voters or more replaced by empty sentinels or silent, and makes a new group: ",
 	"remark":       "%s notes: ",
 }

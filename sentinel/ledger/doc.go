@@ -35,6 +35,8 @@
 //
 // Shards. Members records which shard of a strict cluster a fleet is, and its servers. It needs no level either.
 //
+// Archives. Archives records which archives a fleet is expected to have, also without a level.
+//
 // Levels. A level is a version of the record format. Newer records are used only after an Upgrade has said that every
 // member of the group reads them, because a member of an older release skips what it cannot read, and would diverge. A
 // snapshot is written in the format of the ledger's level.

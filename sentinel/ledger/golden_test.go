@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"valkey/internal/golden"
+	"valkey/protocol/archival"
 	"valkey/protocol/syncset"
 )
 
@@ -68,7 +69,9 @@ func TestGoldenRecords(t *testing.T) {
 	golden.Check(t, "task/record", 1, Encode(task)) // A Task record belongs to none of the ledger's format levels.
 	members := &Members{Ref: task.Ref, Shard: goldenShard}
 	golden.Check(t, "members/record", 1, Encode(members))
-	sampled := map[kind]bool{task.kind(): true, members.kind(): true}
+	archives := &Archives{Ref: task.Ref, Places: archival.Places{1, 0xfedcba9876543210}}
+	golden.Check(t, "archives/record", 1, Encode(archives))
+	sampled := map[kind]bool{task.kind(): true, members.kind(): true, archives.kind(): true}
 	for level, records := range goldenRecords() {
 		for name, r := range records {
 			sampled[r.kind()] = true

@@ -83,11 +83,11 @@ func (l *Ledger) forgetDecision(name, what string) {
 	}
 }
 
-// dropped returns h without its first n decisions, and subtracts their size from historyBytes. The decision of a
-// [Members] record stays.
+// dropped returns h without its first n decisions, and subtracts their size from historyBytes. The decisions of
+// [Members] and [Archives] records stay.
 func (l *Ledger) dropped(h []Decision, n int) (rest []Decision) {
 	for _, d := range h[:n] {
-		if isAboutShard(d) {
+		if isAboutShard(d) || isAboutArchives(d) {
 			rest = append(rest, d)
 		} else {
 			l.historyBytes -= d.size()

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"valkey/internal/invariant"
+	"valkey/protocol/archival"
 	"valkey/protocol/shardlist"
 )
 
@@ -108,6 +109,8 @@ type Primary struct {
 
 	// Shard is what the last [Members] record has said.
 	Shard shardlist.Shard
+	// Archives is what the last [Archives] record has said.
+	Archives archival.Places
 
 	// evidence[n] has the details of the report by Reports[n].
 	evidence []standing
@@ -320,6 +323,7 @@ func (l *Ledger) store(e *entry, r Record, was Addr, next *Primary) {
 		l.closed = max(l.closed, next.ConfigEpoch)
 		delete(l.primaries, next.Name)
 		l.forgetDecision(next.Name, whatShard)
+		l.forgetDecision(next.Name, whatArchives)
 		l.dropped(l.history[next.Name], len(l.history[next.Name]))
 		delete(l.history, next.Name)
 	} else {

@@ -261,6 +261,7 @@ const (
 	kindResume
 	kindTask
 	kindMembers
+	kindArchives
 )
 
 func (*Watch) kind() kind     { return kindWatch }
@@ -287,9 +288,12 @@ func (*Pause) kind() kind     { return kindPause }
 func (*Resume) kind() kind    { return kindResume }
 func (*Task) kind() kind      { return kindTask }
 func (*Members) kind() kind   { return kindMembers }
+func (*Archives) kind() kind  { return kindArchives }
 
 // needsNoLevel reports whether members of older releases may skip r; see [Task].
-func needsNoLevel(r Record) bool { return r.kind() == kindTask || r.kind() == kindMembers }
+func needsNoLevel(r Record) bool {
+	return r.kind() == kindTask || r.kind() == kindMembers || r.kind() == kindArchives
+}
 
 // blank returns an empty record of kind k to decode into, or nil if this release does not know k.
 func blank(k kind) Record {
@@ -342,6 +346,8 @@ func blank(k kind) Record {
 		return &Task{}
 	case kindMembers:
 		return &Members{}
+	case kindArchives:
+		return &Archives{}
 	}
 	return nil
 }

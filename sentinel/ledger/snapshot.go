@@ -91,6 +91,7 @@ func (c *codec) ledger(l *Ledger) {
 		if c.reading {
 			shard, err := shardIn(history)
 			(*p).Shard, c.bad = shard, c.bad || err != nil
+			(*p).Archives = archivesIn(history)
 			l.primaries[(*p).Name] = *p
 			l.history[(*p).Name] = history
 			for i := range history {

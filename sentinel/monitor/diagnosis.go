@@ -230,7 +230,7 @@ func (d *diagnosis) run() {
 	}
 	d.hasOwnObstacle = obstacle.Found() && !f.Standing.Obstacle().Found()
 	d.census.look(f.Now)
-	list := slices.Concat(d.mistakes(), d.clusterRemarks(), d.outsiders.Uncounted())
+	list := slices.Concat(d.mistakes(), d.clusterRemarks(), d.outsiders.Uncounted(), archiveWarnings(f))
 	if w := d.outsiders.Rival(); w.Found() {
 		list = append(list, w.About(f.Primary.Label()+" would be failed over some seconds late:"))
 	}

@@ -175,6 +175,10 @@ func (w *watch) primaryRecord() []Field {
 	r.optional("failover-obstacle", w.diagnosis.obstacle().String())
 	r.optional("loss-obstacle", w.diagnosis.losses().ofAnyMachine().String())
 	r.optional("undone", w.diagnosis.undone().String())
+	if f.Agreed != nil {
+		r.optional("archives", f.Agreed.Archives.String())
+	}
+	r.optional("archive-warnings", warning.Join(archiveWarnings(f)...))
 	r.optional("uncounted-sentinels", warning.Join(w.outsiders.Uncounted()...))
 	r.optional("warnings", warning.Join(warnings...))
 	return r.end(&f.Current().Instance)

@@ -39,6 +39,7 @@ type watch struct {
 	setUpdater   *failover.SetUpdater
 	registrar    *members.Registrar
 	introducer   *members.Introducer
+	archivist    *archivist
 	diagnosis    *diagnosis
 }
 
@@ -62,6 +63,7 @@ func (m *Monitor) newWatch(s Settings) *watch {
 	w.corrector = &failover.Corrector{Judge: w.judge}
 	w.setUpdater = &failover.SetUpdater{Judge: w.judge, Driver: w.driver, Corrector: w.corrector}
 	w.registrar, w.introducer = &members.Registrar{Judge: w.judge}, &members.Introducer{Fleet: f}
+	w.archivist = &archivist{judge: w.judge, watches: m.watches}
 	w.diagnosis = &diagnosis{
 		fleet: f, owner: w.owner, rehearsal: w.rehearsal, outsiders: w.outsiders, chooser: w.chooser, pauses: w.pauses,
 		registration: w.registration, census: m.census, roll: rollcall.New(m.caller, f, w.outsiders), move: w.move,
@@ -114,6 +116,7 @@ func (w *watch) run() {
 	w.corrector.Run()
 	w.registrar.Run()
 	w.introducer.Run(w.diagnosis.census.directoryOf(f))
+	w.archivist.run()
 	w.diagnosis.run()
 	f.Answered = nil
 }
@@ -225,6 +228,8 @@ func (w *watch) applied(ch ledger.Change) {
 		w.owner.Applied(r, was)
 	case *ledger.Members:
 		w.registrar.Applied()
+	case *ledger.Archives:
+		w.archivist.recordedAt = f.Now
 	default:
 		w.driver.Applied(r, before)
 	}

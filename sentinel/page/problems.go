@@ -31,6 +31,7 @@ func (f *fleet) problems(sentinels []record) []problem {
 	}
 	list.add("", f.Record["warnings"])
 	list.add("", frontports.Warnings(f.FrontPorts.all...))
+	list.add("", f.Record["archive-warnings"])
 	list.add("", f.Record["uncounted-sentinels"])
 	for _, s := range servers {
 		list.add(s.Address+" ", s.Trouble)

@@ -198,6 +198,9 @@ var (
 		"the limit; CONFIG SET set-aside no gives its data up")
 )
 
+// ArchiveTrouble is about an archive of valkey-archive.
+var ArchiveTrouble = declare(warns, "archive", "the archive <place> cannot be relied on: <cause>", "<remedy>")
+
 // Warnings about things that work while the primary lives, but would fail in a failover.
 var (
 	CertificateExpires = declare(warns, "certificate-expires", "a certificate expires soon: <processes and times>", renew)

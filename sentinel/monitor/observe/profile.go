@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"valkey/protocol/archival"
 	"valkey/protocol/outlook"
 	"valkey/protocol/syncset"
 )
@@ -40,6 +41,10 @@ type Profile struct {
 	SetAsideObstacle string
 
 	Shard Shard
+
+	// Archives are those that the server knows, and Forgotten those that it was told to forget.
+	Archives  []archival.State
+	Forgotten archival.Places
 }
 
 func (p *Profile) readLine(key, value string) {
@@ -72,7 +77,12 @@ func (p *Profile) readLine(key, value string) {
 		p.SetAsideObstacle = excerpt(value)
 	case "replica_first_failed_command":
 		p.Failed = excerpt(value)
+	case archival.ForgottenField:
+		p.Forgotten = archival.ParsePlaces(value)
 	default:
+		if numbered(key, "archive") && len(p.Archives) < 2*archival.PlacesMax {
+			p.Archives = append(p.Archives, archival.ParseState(value))
+		}
 		if numbered(key, "db") {
 			p.LastDB = max(p.LastDB, unsigned(key[len("db"):]))
 		}

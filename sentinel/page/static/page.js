@@ -35,7 +35,8 @@ async function get(path) {
 async function getTopology(path) {
   const topology = await get(path);
   for (const fleet of topology?.primaries ?? []) {
-    if (fleet.state === "healthy" && (fleet["loss-risk"] || fleet["front-ports"].troubled)) fleet.state = "at risk";
+    const isAtRisk = fleet["loss-risk"] || fleet["front-ports"].troubled || fleet.record["archive-warnings"];
+    if (fleet.state === "healthy" && isAtRisk) fleet.state = "at risk";
   }
   return topology;
 }
