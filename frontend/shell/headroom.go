@@ -152,6 +152,12 @@ func residentRoom() room {
 	return r
 }
 
+// MemoryRoom returns the tightest limit on resident memory, and the bytes that are free under it.
+func MemoryRoom() (limit, free int) {
+	r := residentRoom()
+	return r.limit, r.free
+}
+
 // MemoryLimit returns the most bytes that the machine and the cgroups let the process have resident; 0 if unknown.
 func MemoryLimit() int {
 	text, _ := os.ReadFile("/proc/meminfo") // Without the file the machine sets no limit.

@@ -27,6 +27,8 @@ type Recovered struct {
 	Expired int
 	// Unserved counts the keys that are left out, because the cluster node held them without serving their slots.
 	Unserved int
+	// Skipped names the commands and the types of values that Recovery.SkipsUnknown has left out.
+	Skipped []string
 }
 
 // Recovery says which data Recover saves, and where.
@@ -37,6 +39,8 @@ type Recovery struct {
 	Keys   KeyPattern
 	// Sifts leaves all other keys out of the replay too. Recover then fails if that might change the result.
 	Sifts bool
+	// SkipsUnknown leaves the commands and values of C modules out of a Stream.
+	SkipsUnknown bool
 	// Dump is "" to only count the keys.
 	Dump string
 }
@@ -55,7 +59,8 @@ func (s *Storage) Recoverer() *Recoverer {
 
 // Recover replays an AOF up to a point, and saves the result atomically as a dump.
 func (c *Recoverer) Recover(want Recovery) (got Recovered, err error) {
-	authors, err := c.replayTo(want)
+	skipper := newSkipper(&c.engine.Cmds.Shared().Catalog)
+	authors, err := c.replayTo(want, skipper)
 	if err != nil {
 		return got, err
 	}
@@ -67,7 +72,7 @@ func (c *Recoverer) Recover(want Recovery) (got Recovered, err error) {
 		aux := c.keepOnly(want.Keys)
 		unserved := c.leaveOut(routing.RecoveryOf(&c.engine.Parts).ReleaseHidden())
 		got = c.count()
-		got.Unserved = unserved
+		got.Unserved, got.Skipped = unserved, skipper.names()
 		if want.Dump == "" {
 			return
 		}
@@ -115,13 +120,13 @@ func (c *Recoverer) leaveOut(slots *slot.Set) (keys int) {
 
 // Replay is like Recover, but saves nothing.
 func (c *Recoverer) Replay(point aof.Point) error {
-	_, err := c.replayTo(Recovery{Point: point})
+	_, err := c.replayTo(Recovery{Point: point}, nil)
 	return err
 }
 
-func (c *Recoverer) replayTo(want Recovery) (*authorship, error) {
+func (c *Recoverer) replayTo(want Recovery, skipper *skipper) (*authorship, error) {
 	if want.Stream != nil {
-		return c.replayStream(want)
+		return c.replayStream(want, skipper)
 	}
 	point := want.Point
 	a := newAuthorship(c.config, func(summing bool) aof.Authors { return aof.FindAuthors(point.Log, summing) })

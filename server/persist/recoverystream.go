@@ -16,11 +16,14 @@ type Stream interface {
 	Commands(run func(io.Reader) error) error
 }
 
-func (c *Recoverer) replayStream(want Recovery) (*authorship, error) {
+func (c *Recoverer) replayStream(want Recovery, skipper *skipper) (*authorship, error) {
 	a := newAuthorship(c.config, func(bool) aof.Authors { return aof.Authors{{Author: aof.Summing}} })
 	r := &replay{replayer: c.replayer, locked: c.Hold, authorship: a}
 	if want.Sifts {
 		r.sieve = &sieve{keys: want.Keys, catalog: &c.engine.Cmds.Shared().Catalog}
+	}
+	if want.SkipsUnknown {
+		r.skipper = skipper
 	}
 	if err := want.Stream.Base(func(snapshot io.Reader, size int64) error {
 		_, err := r.base(snapshot, size)

@@ -45,6 +45,8 @@ type replay struct {
 	authorship *authorship
 	// sieve is nil unless only some keys are replayed.
 	sieve *sieve
+	// skipper is nil unless what a replay does not know is left out.
+	skipper *skipper
 
 	// notes are the replication positions recorded in the current batch of the AOF that the replay has not reached yet.
 	notes []aof.Note
@@ -247,6 +249,9 @@ func (r *replay) base(from io.Reader, size int64) (int64, error) {
 	if r.sieve != nil {
 		o.Only, o.Run = r.sieve.keys.has, nil // A command between the keys may need any of them.
 	}
+	if r.skipper != nil {
+		o.Read.AnyOpaque, o.DropOpaque = true, r.skipper.dropValue
+	}
 	loaded, err := r.loader.loadStream(o)
 	if err != nil {
 		return 0, err
@@ -292,6 +297,9 @@ func (r *replay) commands(file string, next func(*aof.Batch) error, offset int64
 		case d = <-full:
 		case <-r.quit:
 			return valid, context.Canceled
+		}
+		if r.skipper != nil {
+			r.skipper.dropCommands(d.batch)
 		}
 		if r.sieve != nil {
 			d.err = cmp.Or(r.sieve.sift(d.batch), d.err)

@@ -37,6 +37,8 @@ type LoadOptions struct {
 	// Size is the length of R, or 0 if unknown.
 	Size int64
 	Read rdb.ReadOptions
+	// DropOpaque, unless nil, gets the type of each value of a C module, which is then left out.
+	DropOpaque func(moduleType string)
 	// Store is the store that will own the keys. Into is where they are put: the store itself, or a second set of its
 	// databases.
 	Store *store.Store
@@ -251,6 +253,11 @@ func (l *loader) send() error {
 func (l *loader) take(it rdb.Item) error {
 	b := l.filling
 	b.end = max(b.end, it.End)
+	if id, isOpaque := it.Value.Opaque(); isOpaque && l.o.DropOpaque != nil {
+		l.o.DropOpaque(id.Name())
+		l.r.Reuse(&it.Value)
+		return l.sendIfFull()
+	}
 	if l.o.Only != nil && (it.Kind == rdb.ItemResizeDB || it.Kind == rdb.ItemKey && !l.o.Only(it.Key)) {
 		l.r.Reuse(&it.Value)
 		return l.sendIfFull()

@@ -37,6 +37,8 @@ type Report struct {
 	Relaxed bool
 	// Obstacles counts the keys and other items that the server cannot represent. Any obstacle makes it refuse the file.
 	Obstacles int
+	// NeedsLibrary says that only a server with some C module loads the file.
+	NeedsLibrary bool
 	// Databases is the number of databases that the file needs.
 	Databases int
 	// Commands counts the commands between the keys. The check does not run them.
@@ -166,7 +168,9 @@ func (c *checker) obstacle(err error) error {
 // load validates a value, or a piece of one, by storing it. Strings need no check. A module's opaque value is not
 // checked either, since only that module could read it.
 func (c *checker) load(it *rdb.Item) (err error) {
-	switch id, opaque := it.Value.Opaque(); {
+	id, opaque := it.Value.Opaque()
+	c.NeedsLibrary = c.NeedsLibrary || opaque
+	switch {
 	case opaque && rdb.Advice(id.Name()) != "":
 		c.once("Loading requires the module of the type %q, "+rdb.Advice(id.Name()), id.Name())
 	case opaque:
