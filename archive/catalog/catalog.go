@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"slices"
 	"sync"
 
 	"valkey/archive/object"
@@ -17,7 +18,7 @@ import (
 // Catalog is a view of an archive. Only Read and Unpack may be called concurrently.
 type Catalog struct {
 	place.Place
-	Chains []*Chain
+	Chains, Unlisted []*Chain
 }
 
 // chainsAtOnce is how many chains are listed in parallel.
@@ -25,21 +26,35 @@ const chainsAtOnce = 8
 
 // Open lists the chains of the named primary, or all for "". It ignores whatever else is in the place.
 func Open(ctx context.Context, p place.Place, primary string) (*Catalog, error) {
-	entries, err := p.List(ctx, "")
+	a, err := Find(ctx, p)
 	if err != nil {
 		return nil, err
 	}
+	return a, a.Add(ctx, func(label string) bool { return primary == "" || label == object.Label(primary) })
+}
+
+// Find returns a catalog that has only the names of the chains, in Unlisted.
+func Find(ctx context.Context, p place.Place) (*Catalog, error) {
+	entries, err := p.List(ctx, "")
 	a := &Catalog{Place: p}
 	for _, e := range entries {
-		if label, ok := object.ParseChain(e.Name); ok && e.IsFolder && (primary == "" || label == object.Label(primary)) {
-			a.Chains = append(a.Chains, &Chain{Name: e.Name, Label: label, catalog: a})
+		if label, ok := object.ParseChain(e.Name); ok && e.IsFolder {
+			a.Unlisted = append(a.Unlisted, &Chain{Name: e.Name, Label: label, catalog: a})
 		}
 	}
+	return a, err
+}
+
+// Add lists the chains with the wanted labels, and moves them from Unlisted to Chains.
+func (a *Catalog) Add(ctx context.Context, wants func(label string) bool) error {
+	added := slices.DeleteFunc(slices.Clone(a.Unlisted), func(c *Chain) bool { return !wants(c.Label) })
+	a.Unlisted = slices.DeleteFunc(a.Unlisted, func(c *Chain) bool { return wants(c.Label) })
+	a.Chains = append(a.Chains, added...)
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	turns := make(chan struct{}, chainsAtOnce)
 	var listing sync.WaitGroup
-	for _, c := range a.Chains {
+	for _, c := range added {
 		turns <- struct{}{}
 		listing.Go(func() { // The goroutine ends with its requests.
 			if err := c.list(ctx); err != nil {
@@ -49,10 +64,18 @@ func Open(ctx context.Context, p place.Place, primary string) (*Catalog, error) 
 		})
 	}
 	listing.Wait()
-	return a, context.Cause(ctx)
+	return context.Cause(ctx)
 }
 
-// ObjectError says that an object is missing, damaged or locked. Other errors say nothing about the archive.
+// Chain returns the listed chain with a name, or nil.
+func (a *Catalog) Chain(name string) *Chain {
+	if i := slices.IndexFunc(a.Chains, func(c *Chain) bool { return c.Name == name }); i >= 0 {
+		return a.Chains[i]
+	}
+	return nil
+}
+
+// ObjectError says that an object is missing, damaged, withheld or locked. Other errors say nothing about the archive.
 type ObjectError struct {
 	Name string
 	Err  error
@@ -62,7 +85,7 @@ func (e *ObjectError) Error() string {
 	switch {
 	case errors.Is(e.Err, fs.ErrNotExist):
 		return fmt.Sprintf("the object %s is missing", e.Name)
-	case errors.Is(e.Err, object.ErrKey):
+	case errors.Is(e.Err, object.ErrKey), errors.Is(e.Err, place.ErrUnreadable):
 		return fmt.Sprintf("the object %s cannot be read: %v", e.Name, e.Err)
 	}
 	return fmt.Sprintf("the object %s is damaged: %v", e.Name, e.Err)
@@ -79,7 +102,7 @@ func (a *Catalog) Read(ctx context.Context, name string, use func(io.Reader) err
 		err = use(in)
 	}
 	switch {
-	case errors.Is(in.err, fs.ErrNotExist):
+	case errors.Is(in.err, fs.ErrNotExist), errors.Is(in.err, place.ErrUnreadable):
 		return &ObjectError{name, in.err}
 	case in.err != nil:
 		return fmt.Errorf("cannot download %s: %w", name, in.err)

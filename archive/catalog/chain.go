@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"iter"
 	"path"
 	"slices"
 
@@ -52,7 +51,7 @@ func (c *Chain) list(ctx context.Context) error {
 		}
 	}
 	for _, hour := range slices.Backward(c.hours) {
-		segments, err := c.listHour(ctx, hour)
+		segments, _, err := c.listHour(ctx, hour)
 		if err != nil {
 			return err
 		}
@@ -95,36 +94,6 @@ func (c *Chain) listBases(ctx context.Context) error {
 	return err
 }
 
-func (c *Chain) listHour(ctx context.Context, hour string) (segments []object.Segment, err error) {
-	entries, err := c.catalog.List(ctx, path.Join(c.Name, object.LogFolder, hour))
-	for _, e := range entries {
-		if s, ok := object.ParseSegment(e.Name); ok {
-			segments = append(segments, s)
-		}
-	}
-	return segments, err
-}
-
-// Segments yields the usable segments in the order of their ends, from the given second to the tail.
-func (c *Chain) Segments(ctx context.Context, second int64) iter.Seq2[object.Segment, error] {
-	return func(yield func(object.Segment, error) bool) {
-		first, _ := slices.BinarySearch(c.hours, object.Hour(second))
-		for _, hour := range c.hours[first:] {
-			segments, err := c.listHour(ctx, hour)
-			if err != nil {
-				yield(object.Segment{}, err)
-				return
-			}
-			for _, s := range segments {
-				isFaulty := slices.ContainsFunc(c.Faults, func(f *ObjectError) bool { return f.Name == s.Name(c.Name) })
-				if s.Second >= second && s.End <= c.Tail.End && !isFaulty && !yield(s, nil) {
-					return
-				}
-			}
-		}
-	}
-}
-
 // Users lists the stored users, oldest first.
 func (c *Chain) Users(ctx context.Context) (all []object.Users, err error) {
 	entries, err := c.catalog.List(ctx, path.Join(c.Name, object.UsersFolder))
@@ -134,6 +103,50 @@ func (c *Chain) Users(ctx context.Context) (all []object.Users, err error) {
 		}
 	}
 	return all, err
+}
+
+// UsersAt returns the users that a restore of a second takes.
+func (c *Chain) UsersAt(ctx context.Context, second int64) (object.Users, error) {
+	all, err := c.Users(ctx)
+	if err != nil {
+		return object.Users{}, err
+	}
+	if len(all) == 0 {
+		return object.Users{}, fmt.Errorf("%s/%s is missing, %w", c.Name, object.UsersFolder, ErrNoUsers)
+	}
+	return all[usersAt(all, second)], nil
+}
+
+// ErrNoUsers ends the error for a chain without users.
+var ErrNoUsers = errors.New("as when the archiver may not run ACL LIST, or a lifecycle rule has removed it")
+
+// usersAt returns the index of the users at the end of a second, or 0 if all are later.
+func usersAt(all []object.Users, second int64) (index int) {
+	for i, u := range all {
+		if u.Micros/1e6 <= second {
+			index = i
+		}
+	}
+	return index
+}
+
+// Notes lists the notes in the order of their offsets.
+func (c *Chain) Notes(ctx context.Context) (all []object.Note, err error) {
+	entries, err := c.catalog.List(ctx, path.Join(c.Name, object.NotesFolder))
+	for _, e := range entries {
+		if n, ok := object.ParseNote(e.Name); ok {
+			all = append(all, n)
+		}
+	}
+	return all, err
+}
+
+// faultOf returns what is known to be wrong with an object, or nil.
+func (c *Chain) faultOf(name string) *ObjectError {
+	if i := slices.IndexFunc(c.Faults, func(f *ObjectError) bool { return f.Name == name }); i >= 0 {
+		return c.Faults[i]
+	}
+	return nil
 }
 
 // Describe fills in the description of b.
@@ -195,7 +208,7 @@ func (c *Chain) ReadDump(ctx context.Context, b *Base, use func(io.Reader) error
 			return err
 		}
 		if _, err := io.Copy(sum, stored); err != nil || sum.Sum32() != b.Checksum {
-			return errors.New("it fails its checksum")
+			return object.ErrChecksum
 		}
 		return nil
 	})

@@ -2,11 +2,13 @@ package catalog
 
 import (
 	"context"
+	"errors"
 	"io"
 	"math"
 	"slices"
 
 	"valkey/archive/object"
+	"valkey/archive/place"
 )
 
 // Expiry is what may go, because a later base leads to every second that has to be kept.
@@ -25,6 +27,24 @@ type Expiry struct {
 // Expiry finds what has expired of c and its ancestors, or returns nil. It reads no clock: it keeps the given number of
 // archived seconds. So neither a wrong date nor a long outage makes anything old.
 func (c *Chain) Expiry(ctx context.Context, keepSeconds int64) (*Expiry, error) {
+	kept, isFull := c.Window(keepSeconds)
+	if !isFull {
+		return nil, nil //nolint:nilnil // Nothing has expired.
+	}
+	oldest := kept[len(kept)-1]
+	return oldest.Chain.expiryBefore(ctx, oldest.Base, append(Line{c}, c.Ancestors()...))
+}
+
+// Stretch is a base with the segments up to the next base, or to the end of the chain.
+type Stretch struct {
+	Chain *Chain
+	Base  *Base
+	End   int64
+}
+
+// Window returns the stretches of c and its ancestors that have the given number of archived seconds, the newest first.
+// isFull is false if all that belongs to this fleet alone has fewer.
+func (c *Chain) Window(keepSeconds int64) (kept []Stretch, isFull bool) {
 	var later *Base
 	line := append(Line{c}, c.Ancestors()...)
 	for _, chain := range line {
@@ -34,19 +54,20 @@ func (c *Chain) Expiry(ctx context.Context, keepSeconds int64) (*Expiry, error) 
 		if len(chain.Bases) == 0 || len(chain.hours) == 0 {
 			continue
 		}
-		last := chain.Tail.Second
+		last, end := chain.Tail.Second, chain.Tail.End
 		if later != nil && chain.Tail.End > later.Offset { // Two archivers have stored these seconds.
 			last = min(last, later.Second)
 		}
 		for _, b := range slices.Backward(chain.Bases) {
+			kept, end = append(kept, Stretch{chain, b, end}), b.Offset
 			if last-b.Second >= keepSeconds {
-				return chain.expiryBefore(ctx, b, line)
+				return kept, true
 			}
 		}
 		later = chain.Bases[0]
 		keepSeconds -= max(last-later.Second, 0)
 	}
-	return nil, nil //nolint:nilnil // Nothing has expired.
+	return kept, false
 }
 
 func (c *Chain) expiryBefore(ctx context.Context, anchor *Base, line Line) (*Expiry, error) {
@@ -95,7 +116,9 @@ func (e *Expiry) Delete(ctx context.Context) error {
 func (e *Expiry) deleteBefore(ctx context.Context, c *Chain, offset int64) error {
 	var names []string
 	for _, b := range c.stored {
-		if b.Offset < offset && b != e.spared {
+		// A base that cannot be read, as in cold storage, may be the one to spare.
+		fault := c.faultOf(b.DescriptionName(c.Name))
+		if b.Offset < offset && b != e.spared && (fault == nil || !errors.Is(fault, place.ErrUnreadable)) {
 			names = append(names, b.DescriptionName(c.Name), b.DumpName(c.Name))
 		}
 	}
@@ -104,41 +127,46 @@ func (e *Expiry) deleteBefore(ctx context.Context, c *Chain, offset int64) error
 		return err
 	}
 	if c == e.chain || slices.Contains(c.stored, e.spared) {
-		users = users[:UsersAt(users, e.Anchor.Second)]
+		users = users[:usersAt(users, e.Anchor.Second)]
 	}
 	for _, u := range users {
 		names = append(names, u.Name(c.Name))
 	}
-	const batch = 1000
-	for s, err := range c.Segments(ctx, 0) {
+	notes, err := c.Notes(ctx)
+	if err != nil {
+		return err
+	}
+	for _, n := range notes {
+		if n.Offset < offset {
+			names = append(names, n.Name(c.Name))
+		}
+	}
+	if err := e.remove(ctx, names); err != nil {
+		return err
+	}
+	return e.deleteSegments(ctx, c, offset)
+}
+
+func (e *Expiry) deleteSegments(ctx context.Context, c *Chain, offset int64) error {
+	for _, hour := range c.hours {
+		all, err := c.readHour(ctx, hour)
 		if err != nil {
 			return err
 		}
-		if s.End >= offset {
-			break
-		}
-		if len(names) >= batch {
-			if err := e.remove(ctx, names); err != nil {
-				return err
+		var names []string
+		for _, s := range all {
+			if s.End < offset {
+				names = append(names, s.Name(c.Name))
 			}
-			names = names[:0]
 		}
-		names = append(names, s.Name(c.Name))
+		if err := e.remove(ctx, names); err != nil || len(names) < len(all) {
+			return err
+		}
 	}
-	return e.remove(ctx, names)
+	return nil
 }
 
 func (e *Expiry) remove(ctx context.Context, names []string) error {
 	e.Deleted += len(names)
 	return e.chain.catalog.Delete(ctx, names)
-}
-
-// UsersAt returns the index of the users at the end of a second, or 0 if all are later.
-func UsersAt(all []object.Users, second int64) (index int) {
-	for i, u := range all {
-		if u.Micros/1e6 <= second {
-			index = i
-		}
-	}
-	return index
 }

@@ -22,13 +22,36 @@ func (c *Chain) continues(earlier *Chain) bool {
 	}
 	end := earlier.end()
 	return slices.ContainsFunc([]*Base{c.Bases[0], c.LastBase()}, func(b *Base) bool {
-		included, ok := b.Includes[end.History]
-		if included >= end.End {
-			return ok && c.end().End > end.End
-		}
-		// A restart forgets the idle end of the stream. But a fleet that has idled on beside a copy of itself is alive.
-		return ok && b.History != end.History && included >= end.Written && end.Second <= c.Bases[0].Second
+		return Descent{b.History, b.Includes, c.Bases[0].Second, c.end().End}.continues(end)
 	})
+}
+
+// Descent is what tells whether a stream continues a chain.
+type Descent struct {
+	// History is the stream's replication id, and Includes is as in [object.Description].
+	History  string
+	Includes map[string]int64
+	// Second is when its archive has begun, and End the offset that it has reached.
+	Second, End int64
+}
+
+func (d Descent) continues(end object.Segment) bool {
+	included, ok := d.Includes[end.History]
+	if included >= end.End {
+		return ok && d.End > end.End
+	}
+	// A restart forgets the idle end of the stream. But a fleet that has idled on beside a copy of itself is alive.
+	return ok && d.History != end.History && included >= end.Written && end.Second <= d.Second
+}
+
+// Predecessor returns the chain that a stream without a base would continue, or nil if that has another heir.
+func (a *Catalog) Predecessor(d Descent) (found *Chain) {
+	for _, l := range a.Lines() {
+		if c := l[0]; len(c.Bases) > 0 && d.continues(c.end()) && (found == nil || c.end().End > found.end().End) {
+			found = c
+		}
+	}
+	return found
 }
 
 // Ancestors returns the chains from which c descends, the latest first.
@@ -80,4 +103,38 @@ func (a *Catalog) Lines() (lines []Line) {
 		}
 	}
 	return lines
+}
+
+// IsRivalOf reports whether two lines were archived at the same time, apart from their common past. They then are of
+// two fleets.
+func (l Line) IsRivalOf(other Line) bool {
+	return l.anyPair(other, func(a, b *Chain) bool {
+		firstA, lastA, _ := a.Period()
+		firstB, lastB, _ := b.Period()
+		return !slices.Contains(other, a) && !slices.Contains(l, b) && firstA < lastB && firstB < lastA
+	})
+}
+
+// IsKinOf reports whether two lines have a common past, as when one has dropped the last writes of the other.
+func (l Line) IsKinOf(other Line) bool {
+	return l.anyPair(other, func(a, b *Chain) bool {
+		if len(a.Bases) == 0 || len(b.Bases) == 0 {
+			return a == b
+		}
+		for _, ofA := range []*Base{a.Bases[0], a.LastBase()} {
+			for history := range ofA.Includes {
+				_, inFirst := b.Bases[0].Includes[history]
+				if _, inLast := b.LastBase().Includes[history]; inFirst || inLast {
+					return true
+				}
+			}
+		}
+		return false
+	})
+}
+
+func (l Line) anyPair(other Line, holds func(a, b *Chain) bool) bool {
+	return slices.ContainsFunc(l, func(a *Chain) bool {
+		return slices.ContainsFunc(other, func(b *Chain) bool { return holds(a, b) })
+	})
 }

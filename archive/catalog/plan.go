@@ -1,8 +1,13 @@
 package catalog
 
 import (
+	"bufio"
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"io"
+	"io/fs"
 	"math"
 	"slices"
 
@@ -11,10 +16,17 @@ import (
 )
 
 // Goal is a state of a chain: the end of a second or an offset, whichever comes first.
-type Goal struct{ Second, Offset int64 }
+type Goal struct {
+	Second, Offset int64
+	// Shown, unless 0, is the time of the state, where that is not the chain's date.
+	Shown int64
+}
+
+// Time returns the Unix time of the state.
+func (g Goal) Time() int64 { return cmp.Or(g.Shown, g.Second) }
 
 // EndOf returns the goal of a whole second.
-func EndOf(second int64) Goal { return Goal{second, math.MaxInt64} }
+func EndOf(second int64) Goal { return Goal{Second: second, Offset: math.MaxInt64} }
 
 // Latest returns the goal of everything that the chain has.
 func (c *Chain) Latest() Goal {
@@ -22,7 +34,7 @@ func (c *Chain) Latest() Goal {
 		_, last, _ := c.Period()
 		return EndOf(last)
 	}
-	return Goal{max(c.Tail.Second, c.Tail.Next-1), c.Tail.End}
+	return Goal{Second: max(c.Tail.Second, c.Tail.Next-1), Offset: c.Tail.End}
 }
 
 // Plan is the objects that lead to a goal.
@@ -32,15 +44,15 @@ type Plan struct {
 	Base  *Base
 	// Pieces are the segments after the base, without what overlaps.
 	Pieces []Piece
-	// End is the offset that they reach.
+	// End is the To of the last piece, or else the base's offset.
 	End int64
 	// IsAlone is set if the base has no segments, and so may lack the last writes of its second.
 	IsAlone bool
 }
 
-// Piece is the part of a segment between two offsets.
+// Piece is the part of a segment or bundle between two offsets. In a bundle, the goal's second may end before To.
 type Piece struct {
-	Name     string
+	object.Segment
 	From, To int64
 }
 
@@ -79,10 +91,31 @@ func (c *Chain) PlanFrom(ctx context.Context, b *Base, goal Goal) (*Plan, error)
 		return nil, err
 	}
 	p := &Plan{Chain: c, Goal: goal, Base: b, End: b.Offset, IsAlone: true}
-	second, resumesAt := b.Second, c.Tail.End
-	for s, err := range c.Segments(ctx, b.Second) {
+	if err := p.complete(ctx, b.Second); err != nil {
+		return nil, err
+	}
+	return p, nil
+}
+
+// Mend plans anew from a piece on, if err says that its object is missing. It reports whether another object has taken
+// its place, as when the archiver has merged it since.
+func (p *Plan) Mend(ctx context.Context, piece int, err error) bool {
+	lost := p.Pieces[piece]
+	rest := Plan{Chain: p.Chain, Goal: p.Goal, Base: p.Base, End: lost.From}
+	if !errors.Is(err, fs.ErrNotExist) || rest.complete(ctx, lost.FirstSecond()) != nil || len(rest.Pieces) == 0 ||
+		rest.Pieces[0].Segment == lost.Segment {
+		return false
+	}
+	p.Pieces, p.End = append(p.Pieces[:piece], rest.Pieces...), rest.End
+	return true
+}
+
+// complete adds the pieces from p.End on, which is in the given second.
+func (p *Plan) complete(ctx context.Context, second int64) error {
+	c, resumesAt := p.Chain, p.Chain.Tail.End
+	for s, err := range c.Segments(ctx, second) {
 		if err != nil {
-			return nil, err
+			return err
 		}
 		if s.Start > p.End {
 			resumesAt = s.Start
@@ -93,27 +126,40 @@ func (c *Chain) PlanFrom(ctx context.Context, b *Base, goal Goal) (*Plan, error)
 		}
 		second = s.Next
 		if p.add(s) {
-			return p, nil
+			return nil
 		}
 	}
 	switch {
-	case p.IsAlone && goal == EndOf(b.Second) && len(c.Faults) == 0, p.End == goal.Offset:
-		return p, nil
+	case p.IsAlone && p.Goal == EndOf(p.Base.Second) && len(c.Faults) == 0, p.End == p.Goal.Offset:
+		return nil
 	case resumesAt > p.End:
-		return nil, c.hole(p.End, resumesAt, second)
+		return c.hole(p.End, resumesAt, second)
 	}
-	return nil, &GapError{p.End, fmt.Sprintf("the chain %s ends before that", c.Name)}
+	return &GapError{p.End, fmt.Sprintf("the chain %s ends before that", c.Name)}
 }
 
 // add takes what the goal needs of a segment that has the offset p.End, and reports whether the goal is reached.
 func (p *Plan) add(s object.Segment) bool {
 	p.IsAlone = false
-	if s.Second > p.Goal.Second {
+	if s.FirstSecond() > p.Goal.Second {
 		return true
 	}
 	if to := min(s.End, p.Goal.Offset); to > p.End {
-		p.Pieces = append(p.Pieces, Piece{s.Name(p.Chain.Name), p.End, to})
+		p.Pieces = append(p.Pieces, Piece{s, p.End, to})
 		p.End = to
 	}
 	return s.Next > p.Goal.Second || p.End == p.Goal.Offset
+}
+
+// Copy writes the commands of a piece. They are proven intact only once it has returned. Any goroutine may call it.
+func (p *Plan) Copy(ctx context.Context, commands io.Writer, piece Piece, keys object.Identities) error {
+	return p.Chain.readMembers(ctx, piece.Segment, func(s object.Segment, stored io.Reader) error {
+		if s.End <= piece.From || s.Start >= piece.To || s.Second > p.Goal.Second {
+			return nil
+		}
+		return object.Unpack(stored, keys, func(content *bufio.Reader) error {
+			// A segment's content may go on behind its end.
+			return object.CopySegment(commands, content, s.Name(p.Chain.Name), piece.From, min(piece.To, s.End))
+		})
+	})
 }

@@ -87,7 +87,7 @@ func (w *surveyor) add(s object.Segment) {
 	if w.isOpen {
 		w.span().Last, w.span().End = s.Next-1, s.End
 		if s.Flush >= max(w.last.End, w.span().Bases[0].Offset) {
-			w.Flushes = append(w.Flushes, Goal{s.Second, s.Flush})
+			w.Flushes = append(w.Flushes, Goal{Second: s.Second, Offset: s.Flush})
 		}
 	}
 	w.last = s

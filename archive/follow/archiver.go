@@ -4,7 +4,9 @@ package follow
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"slices"
 	"sync"
@@ -24,12 +26,18 @@ type Options struct {
 	Recipients object.Recipients
 	// Keep is how much of the past stays restorable, and BaseEvery the longest time between two bases.
 	Keep, BaseEvery time.Duration
+	Shortening      Shortening
+	// AllowsPlain lets an archiver without Recipients continue an encrypted archive.
+	AllowsPlain bool
+	// CheckEvery is the longest time between two readings of an object.
+	CheckEvery time.Duration
+	// Merges allows bundles, which release 0.8.0 cannot read.
+	Merges bool
 	// SpoolFolder holds what has yet to be uploaded: one base, and up to SpoolMax bytes of segments.
 	SpoolFolder string
 	SpoolMax    int64
-	// Flushes are the names of FLUSHALL and FLUSHDB on the servers.
-	Flushes []string
-	Log     zerolog.Logger
+	Commands    Commands
+	Log         zerolog.Logger
 }
 
 // archiver is what the followers of all primaries share.
@@ -39,6 +47,8 @@ type archiver struct {
 	id      uint64
 	placeID string
 	spool   *spool
+	// pace is [pacer.wait] for all chains.
+	pace func(ctx context.Context, bytes int)
 	// baseTurn lets one base be taken at a time.
 	baseTurn chan struct{}
 }
@@ -51,21 +61,38 @@ const (
 
 // Run archives until ctx ends. It waits out every failure of the fleet and of the place.
 func Run(ctx context.Context, o Options) error {
-	a := &archiver{Options: o, id: rand.Uint64() | 1, baseTurn: make(chan struct{}, 1)}
+	a := &archiver{Options: o, id: rand.Uint64() | 1, baseTurn: make(chan struct{}, 1), pace: new(pacer).wait}
 	a.spool = &spool{folder: o.SpoolFolder, limit: o.SpoolMax}
 	if err := a.spool.check(); err != nil {
 		return err
 	}
 	preparing := trouble{log: o.Log, what: "Opening the archive"}
-	if preparing.retry(ctx, func() (err error) {
+	for preparing.retry(ctx, func() (err error) {
 		a.placeID, err = o.Place.Prepare(ctx)
 		return err
 	}) == nil {
 		o.Log.Info().Stringer("place", o.Place).Str("id", a.placeID).Bool("encrypted", len(o.Recipients) > 0).
-			Msg("The archive is open")
-		a.followAll(ctx)
+			Str("keep", sayDuration(o.Keep)).Str("base-every", sayDuration(o.BaseEvery)).Msg("The archive is open")
+		whileSame, stop := context.WithCancel(ctx)
+		a.Place = watchedPlace{o.Place, stop}
+		a.followAll(whileSame)
+		stop()
 	}
 	return nil
+}
+
+// watchedPlace calls onReplaced if another archive has taken the place of its own, as when a mount has come late.
+type watchedPlace struct {
+	place.Place
+	onReplaced func()
+}
+
+func (w watchedPlace) Put(ctx context.Context, name string, content *io.SectionReader) error {
+	err := w.Place.Put(ctx, name, content)
+	if errors.Is(err, place.ErrReplaced) {
+		w.onReplaced()
+	}
+	return err
 }
 
 // followAll keeps a follower running for each primary, as shards come and go.
@@ -102,10 +129,11 @@ func Primaries(g *sentinels.Group) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	return choose(all, g.Name())
+	return PrimariesAmong(all, g.Name())
 }
 
-func choose(all []sentinels.Row, name string) (names []string, err error) {
+// PrimariesAmong is [Primaries] for the records that the sentinels have given.
+func PrimariesAmong(all []sentinels.Row, name string) (names []string, err error) {
 	chosen := slices.IndexFunc(all, func(p sentinels.Row) bool { return p["name"] == name })
 	isOutside := func(p sentinels.Row) bool {
 		return p["shard-cluster"] == "" || p["shard-cluster"] != all[0]["shard-cluster"]

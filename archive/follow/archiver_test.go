@@ -13,7 +13,7 @@ func TestNameChoosesAFleetOrItsCluster(t *testing.T) {
 		watched    []sentinels.Row
 		name, want string
 	}{{all, "", "a b c"}, {all, "b", "a b"}, {all, "c", "c"}, {all, "removed", ""}, {all[:2], "removed", "a b"}} {
-		if got, err := choose(c.watched, c.name); strings.Join(got, " ") != c.want || (err != nil) != (c.want == "") {
+		if got, err := PrimariesAmong(c.watched, c.name); strings.Join(got, " ") != c.want || (err != nil) != (c.want == "") {
 			t.Errorf("%q among %v gives %q: %v", c.name, c.watched, got, err)
 		}
 	}

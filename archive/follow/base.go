@@ -25,7 +25,8 @@ import (
 const snapshotWaitMax = 10 * time.Minute
 
 // takeBase stores a snapshot. It goes to the spool first, so that no server waits for the place.
-func (k *keeper) takeBase(ctx context.Context) error {
+func (k *baser) takeBase(ctx context.Context) error {
+	began := time.Now()
 	file, err := k.spool.create()
 	if err != nil {
 		return err
@@ -41,21 +42,22 @@ func (k *keeper) takeBase(ctx context.Context) error {
 	defer k.progress.awaitsBase.Store(false)
 	b, err := k.fetch(ctx, file)
 	if err == nil {
+		k.progress.wantsUsers.Store(true) // A lifecycle rule may remove all that is older than the bases.
 		err = k.awaitCommit(ctx, b)
 	}
 	if err == nil {
-		err = k.upload(ctx, b, file.from(0))
+		err = k.upload(ctx, b, file.from(0), began)
 	}
 	if err != nil {
 		return cmp.Or(ctx.Err(), err)
 	}
-	k.setBase(b)
+	k.progress.addBase(b)
 	k.log.Info().Int64("keys", b.Keys).Int64("bytes", file.size).Int64("offset", b.Offset).Msg("A base is stored")
 	return nil
 }
 
 // source returns a member of the in-sync set: another one after each failure, and the primary last.
-func (k *keeper) source() (*remote.Node, error) {
+func (k *baser) source() (*remote.Node, error) {
 	primary, err := Primary(k.group)
 	if err != nil {
 		return nil, err
@@ -70,7 +72,7 @@ func (k *keeper) source() (*remote.Node, error) {
 }
 
 // fetch packs a snapshot into file, and checks it on the way. The result has no Second yet.
-func (k *keeper) fetch(ctx context.Context, file io.Writer) (*catalog.Base, error) {
+func (k *baser) fetch(ctx context.Context, file io.Writer) (*catalog.Base, error) {
 	cluster := *k.progress.cluster.Load()
 	source, err := k.source()
 	if err != nil {
@@ -100,6 +102,7 @@ func (k *keeper) fetch(ctx context.Context, file io.Writer) (*catalog.Base, erro
 			Format: object.Format, Primary: k.group.Name(), Cluster: cluster,
 			History: head["repl-id"], DB: int(head.Int("repl-stream-db")), Includes: includes(head),
 			Keys: int64(dump.Keys()), Bytes: dump.Bytes, Checksum: sum.Sum32(), Recipients: k.Recipients.Fingerprint(),
+			KeepSeconds: k.keepSeconds, EverySeconds: seconds(k.BaseEvery), Unloadable: !dump.Loads() || dump.NeedsLibrary,
 		},
 	}, nil
 }
@@ -121,7 +124,7 @@ var errAstray = errors.New("the snapshot is not of the archived stream, as after
 
 // awaitCommit waits until a stored segment has the base's offset. If their histories are equal, the base has only
 // committed writes.
-func (k *keeper) awaitCommit(ctx context.Context, b *catalog.Base) error {
+func (k *baser) awaitCommit(ctx context.Context, b *catalog.Base) error {
 	for ; ctx.Err() == nil; pause(ctx, keeperTick) {
 		if s, ok := k.progress.reaching(b.Offset); ok {
 			if s.History != b.History || s.Start > b.Offset {
@@ -134,7 +137,12 @@ func (k *keeper) awaitCommit(ctx context.Context, b *catalog.Base) error {
 	return ctx.Err()
 }
 
-func (k *keeper) upload(ctx context.Context, b *catalog.Base, dump *io.SectionReader) error {
+func (k *baser) upload(ctx context.Context, b *catalog.Base, dump *io.SectionReader, began time.Time) error {
+	uploading := uploader{to: k.Place, trouble: trouble{log: k.log, what: "The upload of a base"}}
+	if err := uploading.put(ctx, b.DumpName(k.chain), dump); err != nil {
+		return err
+	}
+	b.TookSeconds = seconds(time.Since(began))
 	text, err := json.Marshal(b.Description)
 	if err != nil {
 		return fmt.Errorf("describing a base: %w", err)
@@ -143,9 +151,5 @@ func (k *keeper) upload(ctx context.Context, b *catalog.Base, dump *io.SectionRe
 	if err != nil {
 		return err
 	}
-	uploading := trouble{log: k.log, what: "The upload of a base"}
-	if err := uploading.put(ctx, k.Place, b.DumpName(k.chain), dump); err != nil {
-		return err
-	}
-	return uploading.put(ctx, k.Place, b.DescriptionName(k.chain), description)
+	return uploading.put(ctx, b.DescriptionName(k.chain), description)
 }

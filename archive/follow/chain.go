@@ -3,7 +3,11 @@ package follow
 import (
 	"cmp"
 	"context"
+	"hash"
+	"io"
 	"sync"
+
+	"github.com/rs/zerolog"
 
 	"valkey/archive/object"
 )
@@ -17,7 +21,10 @@ type chain struct {
 	name     string
 	outbox   *outbox
 	progress *progress
+	health   *health
+	sums     *checksums
 	users    usersWatch
+	log      zerolog.Logger
 	// last is the last segment in the outbox. In a new chain it has only an End.
 	last object.Segment
 
@@ -25,6 +32,7 @@ type chain struct {
 	file   *spoolFile
 	fileAt int64
 	writer object.SegmentWriter
+	sum    hash.Hash32
 	// err is why the open segment is incomplete.
 	err error
 
@@ -42,7 +50,8 @@ func (c *chain) begin() error {
 	}
 	if c.err == nil {
 		c.fileAt = c.file.size
-		c.err = c.writer.Begin(c.file, c.Recipients)
+		c.sum.Reset()
+		c.err = c.writer.Begin(io.MultiWriter(c.file, c.sum), c.Recipients)
 	}
 	return c.err
 }
@@ -62,7 +71,10 @@ func (c *chain) finish(s object.Segment) error {
 	file, content := c.file, c.file.from(c.fileAt)
 	file.holders.Add(1)
 	c.spool.queued.Add(content.Size())
-	c.outbox.add(upload{s.Name(c.name), content, func(isStored bool) {
+	if len(c.Recipients) > 0 {
+		c.sums.add(s.Name(c.name), c.sum.Sum32())
+	}
+	c.outbox.add(upload{s.Name(c.name), content, c.name, s, func(isStored bool) {
 		c.spool.queued.Add(-content.Size())
 		file.release()
 		if isStored {
@@ -72,6 +84,19 @@ func (c *chain) finish(s object.Segment) error {
 	c.last = s
 	c.progress.hasBegun.Store(true)
 	return nil
+}
+
+func (c *chain) noteUnknown(name string, offset int64) {
+	n := &object.Note{Offset: offset, Second: c.last.Next, Writer: c.id, Kind: object.UnknownCommand}
+	if c.progress.unknown.Swap(n) == nil {
+		c.log.Warn().Str("command", name).Msg("A restore does not know this command. If it is a renamed one, add " +
+			"--rename-command")
+	}
+}
+
+func (c *chain) noteRepeated(second, offset int64) {
+	n := object.Note{Offset: offset, Second: second, Writer: c.id, Kind: object.RepeatedSecond}
+	c.outbox.add(upload{name: n.Name(c.name), content: object.Section(nil)})
 }
 
 func (c *chain) wantsEverySecond() bool {

@@ -15,8 +15,8 @@ import (
 const (
 	// segmentBytes ends a segment within its second, since a restore holds many in memory.
 	segmentBytes = 8 << 20
-	// jumpSeconds is how far two stamps of a chain may be apart. After a smaller step back, the date stands still.
-	jumpSeconds = 300
+	// driftSeconds is the largest step back after which the seconds that come twice are not told apart.
+	driftSeconds = 1
 	// stampBytesMax is more than any stamp's command takes.
 	stampBytesMax = 8 << 10
 )
@@ -29,15 +29,19 @@ type segmentSink interface {
 	begin() error
 	add(offset int64, b []byte) error
 	finish(object.Segment) error
+	// noteUnknown says that a command which no replay knows ends at offset.
+	noteUnknown(name string, offset int64)
+	// noteRepeated says that a second begins at offset, although the chain's date has passed it.
+	noteRepeated(second, offset int64)
 	// wantsEverySecond reports whether even a second without writes should end a segment.
 	wantsEverySecond() bool
 }
 
 // cutter divides the stream of one link into segments, and leaves out the commands that are only messages.
 type cutter struct {
-	in      *scanner
-	out     segmentSink
-	flushes []string
+	in    *scanner
+	out   segmentSink
+	names Commands
 
 	// open is the current segment, up to the last whole transaction. Its Second is 0 until a new chain's first stamp.
 	open object.Segment
@@ -45,14 +49,35 @@ type cutter struct {
 	idleUntil int64
 	pending   transaction
 	message   []byte
+	// isBehind is set while the primary's clock is behind the chain's date.
+	isBehind bool
+}
+
+// Commands has the names of commands as the servers have them, in lower case.
+type Commands struct {
+	// Known are those that a replay can run.
+	Known map[string]bool
+	// Flushes are FLUSHALL and FLUSHDB.
+	Flushes []string
+}
+
+func (c Commands) knows(name []byte) bool {
+	var room [64]byte
+	lower := append(room[:0], name...)
+	for i, letter := range lower {
+		if 'A' <= letter && letter <= 'Z' {
+			lower[i] += 'a' - 'A'
+		}
+	}
+	return c.Known[string(lower)]
 }
 
 // transaction describes the commands after the end of the open segment.
 type transaction struct{ isOpen, writes, flushes bool }
 
 // cutStream reads the stream that follows the segment last, until it breaks, and returns why.
-func cutStream(from io.Reader, last object.Segment, flushes []string, to segmentSink) error {
-	c := &cutter{in: newScanner(from, last.End), out: to, flushes: flushes, open: last}
+func cutStream(from io.Reader, last object.Segment, names Commands, to segmentSink) error {
+	c := &cutter{in: newScanner(from, last.End), out: to, names: names, open: last}
 	err := c.begin()
 	for err == nil {
 		err = c.command()
@@ -84,7 +109,7 @@ func (c *cutter) command() error {
 		return err
 	}
 	is := func(word string) bool { return len(name) == len(word) && bytes.EqualFold(name, []byte(word)) }
-	use, t := c.out.add, &c.pending
+	use, t, unknown := c.out.add, &c.pending, ""
 	switch {
 	case is("REPLCONF") && !t.isOpen:
 		return c.replconf()
@@ -94,9 +119,16 @@ func (c *cutter) command() error {
 		t.isOpen = is("MULTI")
 	case !repl.IsInert(name):
 		t.writes = true
-		t.flushes = t.flushes || slices.ContainsFunc(c.flushes, is)
+		t.flushes = t.flushes || slices.ContainsFunc(c.names.Flushes, is)
+		if !c.names.knows(name) {
+			unknown = string(name)
+		}
 	}
-	if err := c.in.pass(use); err != nil || t.isOpen {
+	err = c.in.pass(use)
+	if unknown != "" {
+		c.out.noteUnknown(unknown, c.in.offset)
+	}
+	if err != nil || t.isOpen {
 		return err
 	}
 	return c.endTransaction()
@@ -138,11 +170,17 @@ func (c *cutter) replconf() error {
 func (c *cutter) beginSecond(second int64) error {
 	s := &c.open
 	s.Second = cmp.Or(s.Second, second)
-	if max(second-s.Second, s.Second-second) > jumpSeconds {
+	if max(second-s.Second, s.Second-second) > object.JumpSeconds {
 		return errJump
 	}
 	s.End, s.Next = c.in.offset, max(second, s.Second)
-	if s.Written > s.Start || s.Next >= c.idleUntil || c.out.wantsEverySecond() {
+	// The last note is for the second at which the clock has caught up, and so ends the one before.
+	isNoted := c.isBehind || second < s.Second-driftSeconds
+	c.isBehind = isNoted && second < s.Second
+	if isNoted {
+		c.out.noteRepeated(second, s.End)
+	}
+	if s.Written > s.Start || s.Next >= c.idleUntil || isNoted || c.out.wantsEverySecond() {
 		return c.cut()
 	}
 	s.Second = s.Next

@@ -23,9 +23,16 @@ type recorder struct {
 	seconds  map[int64]string
 	open     []byte
 	offsets  []int64
+	notes    []string
 }
 
 func (r *recorder) wantsEverySecond() bool { return false }
+
+func (r *recorder) noteUnknown(name string, offset int64) {
+	r.notes = append(r.notes, fmt.Sprint(name, "@", offset))
+}
+
+func (r *recorder) noteRepeated(second, _ int64) { r.notes = append(r.notes, fmt.Sprint(second)) }
 
 func (r *recorder) begin() error {
 	r.open, r.offsets = nil, nil
@@ -59,9 +66,11 @@ func stamp(second int64) string {
 	return wire("REPLCONF GETACK " + repl.Stamp{Second: second}.String())
 }
 
+var names = Commands{Known: map[string]bool{"del": true, "wipe": true}, Flushes: []string{"wipe"}}
+
 func record(stream string) (*recorder, error) {
 	r := &recorder{seconds: map[int64]string{}}
-	return r, cutStream(strings.NewReader(stream), object.Segment{}, []string{"wipe"}, r)
+	return r, cutStream(strings.NewReader(stream), object.Segment{}, names, r)
 }
 
 func TestBrokenLinksLoseAndRepeatNothing(t *testing.T) {
@@ -88,7 +97,7 @@ func TestBrokenLinksLoseAndRepeatNothing(t *testing.T) {
 		r := &recorder{seconds: map[int64]string{}, segments: []object.Segment{{}}}
 		for last := r.segments[0]; last.End < int64(len(stream)); last = r.segments[len(r.segments)-1] {
 			link := iotest.HalfReader(io.LimitReader(strings.NewReader(stream[last.End:]), random.Int64N(600)))
-			if err := cutStream(link, last, nil, r); !errors.Is(err, io.EOF) {
+			if err := cutStream(link, last, names, r); !errors.Is(err, io.EOF) {
 				t.Fatalf("seed %d: %v", seed, err)
 			}
 		}
@@ -122,11 +131,26 @@ func TestFlushIsMarkedAtItsTransaction(t *testing.T) {
 }
 
 func TestTimeOnlyGrowsWithinAChain(t *testing.T) {
-	for _, jump := range []int64{-jumpSeconds - 1, jumpSeconds + 1} {
+	for _, jump := range []int64{-object.JumpSeconds - 1, object.JumpSeconds + 1} {
 		r, err := record(stamp(1000) + wire("DEL a") + stamp(990) + wire("DEL b") + stamp(1000+jump) + wire("DEL c"))
 		if !errors.Is(err, errJump) || !maps.Equal(r.seconds, map[int64]string{1000: wire("DEL a", "DEL b")}) {
 			t.Errorf("a jump by %d gives %v: %v", jump, r.seconds, err)
 		}
+	}
+}
+
+func TestSecondsThatComeTwiceAreNoted(t *testing.T) {
+	r, _ := record(stamp(1000) + stamp(999) + stamp(1001) + stamp(998) + stamp(999) + stamp(1000) + stamp(1001) +
+		stamp(1002))
+	if got := fmt.Sprint(r.notes); got != "[998 999 1000 1001]" {
+		t.Errorf("the notes are %s", got)
+	}
+}
+
+func TestUnknownCommandIsNoted(t *testing.T) {
+	stream := stamp(1000) + wire("DEL a", "PING", "SELECT 1", "MULTI", "TS.ADD a")
+	if r, _ := record(stream + wire("EXEC")); fmt.Sprint(r.notes) != fmt.Sprint("[TS.ADD@", len(stream), "]") {
+		t.Errorf("the notes are %s", r.notes)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"sync"
@@ -24,6 +25,8 @@ const (
 	pollPeriod = 500 * time.Millisecond
 	// takeOverAfter lets the active archiver reconnect first after a failover, since it may have more than the place.
 	takeOverAfter = 3 * time.Second
+	// refusalPause spares the place the listings of an archiver that may not take over.
+	refusalPause = 30 * time.Second
 	// farewellMax is how long uploads go on after the order to stop.
 	farewellMax = 10 * time.Second
 )
@@ -35,6 +38,9 @@ type follower struct {
 	log     zerolog.Logger
 	outbox  *outbox
 	trouble trouble
+	sums    checksums
+	// keepSeconds is the retention in force, which may be longer than Options.Keep.
+	keepSeconds int64
 
 	// chain is nil while the follower has none to extend.
 	chain *chain
@@ -56,10 +62,17 @@ func (f *follower) run(ctx context.Context) {
 	uploading, giveUp := context.WithCancel(context.WithoutCancel(ctx))
 	defer giveUp()
 	left := make(chan int)
-	// The goroutine ends with the outbox, below.
-	go func() { left <- f.outbox.run(uploading, f.Place, trouble{log: f.log, what: "An upload"}) }()
+	u := &uploader{to: f.Place, trouble: trouble{log: f.log, what: "An upload"}}
+	if f.Merges {
+		u.spool = f.spool
+	}
+	go func() { left <- u.run(uploading, f.outbox) }() // The goroutine ends with the outbox, below.
 	for ctx.Err() == nil {
-		f.trouble.note(cmp.Or(f.attempt(ctx), ctx.Err()))
+		err := cmp.Or(f.attempt(ctx), ctx.Err())
+		f.trouble.note(err)
+		if errors.Is(err, errWouldBePlain) {
+			pause(ctx, refusalPause)
+		}
 		pause(ctx, min(reconnectPause+time.Since(f.trouble.since)/100, 2*time.Second))
 	}
 	defer time.AfterFunc(farewellMax, giveUp).Stop()
@@ -79,7 +92,10 @@ func (f *follower) setChain(c *chain) {
 }
 
 func (f *follower) newChain(name string, tail object.Segment) *chain {
-	return &chain{archiver: f.archiver, name: name, outbox: f.outbox, progress: newProgress(tail), last: tail}
+	return &chain{
+		archiver: f.archiver, name: name, log: f.log.With().Str("chain", name).Logger(), outbox: f.outbox,
+		progress: newProgress(tail), health: newHealth(), sums: &f.sums, last: tail, sum: object.NewChecksum(),
+	}
 }
 
 // attempt is the life of one link. It returns why that has ended, or could not begin.
@@ -92,13 +108,20 @@ func (f *follower) attempt(ctx context.Context) error {
 	if err := cmp.Or(f.awaitTurn(ctx, primary), f.spool.checkLimit(), f.spool.checkSpace()); err != nil {
 		return err
 	}
-	last, err := f.position(ctx, primary.Info)
+	second := primary.Another()
+	defer second.Close()
+	histories, err := f.introduce(second, primary.Info)
+	if err == nil && f.chain == nil && !f.beginsAnew {
+		err = f.takeOver(ctx, primary.Info, histories)
+	}
 	if err != nil {
 		return err
 	}
-	second := primary.Another()
-	defer second.Close()
-	l, err := f.openLink(second, last)
+	var last object.Segment
+	if f.chain != nil {
+		last = f.chain.last
+	}
+	l, err := openLink(second, last)
 	if err != nil {
 		return err
 	}
@@ -109,6 +132,10 @@ func (f *follower) attempt(ctx context.Context) error {
 	}
 	f.log.Info().Str("server", primary.Target.Address()).Str("chain", f.chain.name).Int64("offset", l.offset).
 		Msg("Following the primary")
+	histories[l.history] = l.offset
+	f.startKeeper(ctx, catalog.Descent{
+		History: l.history, Includes: histories, Second: primary.Info.Int("server_time_usec") / 1e6, End: math.MaxInt64,
+	})
 	err = f.follow(ctx, primary, l)
 	if errors.Is(err, errJump) {
 		f.setChain(nil)
@@ -128,7 +155,7 @@ func (f *follower) awaitTurn(ctx context.Context, primary *remote.Node) error {
 		}
 		if slices.ContainsFunc(primary.Info.Archives(), isTaken) {
 			takenAt = time.Now()
-			f.standBy()
+			f.standBy(ctx, primary.Info)
 		} else if !f.standsBy || time.Since(takenAt) >= takeOverAfter {
 			return nil
 		}
@@ -136,40 +163,22 @@ func (f *follower) awaitTurn(ctx context.Context, primary *remote.Node) error {
 	return ctx.Err()
 }
 
-func (f *follower) standBy() {
+func (f *follower) standBy(ctx context.Context, primary sentinels.Row) {
 	f.trouble.note(nil)
 	if !f.standsBy {
 		f.log.Info().Msg("Another archiver writes to this place, so this one stands by")
+		f.warnEarly(ctx, primary)
 	}
 	f.setChain(nil)
 	f.standsBy, f.beginsAnew = true, false
 }
 
-// position returns the segment after which the stream should resume, or zero. Without a chain, it takes up the longest
-// one in the place that has a history of the primary.
-func (f *follower) position(ctx context.Context, primary sentinels.Row) (last object.Segment, err error) {
-	if f.chain != nil {
-		return f.chain.last, nil
+// warnEarly says now, and not only when the active archiver has died, if this one could not take over.
+func (f *follower) warnEarly(ctx context.Context, primary sentinels.Row) {
+	_, former, _ := f.findFormer(ctx, primary, map[string]int64{primary["master_replid"]: 0}) // takeOver asks again.
+	if former != nil && former.Recipients != "" && len(f.Recipients) == 0 && !f.AllowsPlain {
+		f.log.Warn().Err(errWouldBePlain).Msg("This archiver will not take over")
 	}
-	if f.beginsAnew {
-		return last, nil
-	}
-	all, err := catalog.Open(ctx, f.Place, f.group.Name())
-	if err != nil {
-		return last, err
-	}
-	for _, c := range all.Chains {
-		isPrevious := c.Tail.History == primary["master_replid2"] && c.Tail.End < primary.Int("second_repl_offset")
-		if (c.Tail.History == primary["master_replid"] || isPrevious) && c.Tail.End > last.End {
-			last = c.Tail
-			f.setChain(f.newChain(c.Name, last))
-		}
-	}
-	if f.chain == nil && len(all.Chains) > 0 {
-		f.log.Warn().Int("chains", len(all.Chains)).Msg("The primary continues no chain in the archive, so a new one " +
-			"begins beside them. Those of other fleets never expire")
-	}
-	return last, nil
 }
 
 func (f *follower) beginChain(offset int64) {
@@ -181,25 +190,33 @@ func (f *follower) beginChain(offset int64) {
 	f.setChain(f.newChain(name, object.Segment{End: offset, Written: offset}))
 }
 
+func (f *follower) startKeeper(ctx context.Context, descent catalog.Descent) {
+	c := f.chain
+	if c.stopKeeper != nil {
+		return
+	}
+	ctx, c.stopKeeper = context.WithCancel(ctx)
+	k := &keeper{
+		archiver: f.archiver, group: f.group, log: c.log, chain: c.name, progress: c.progress, health: c.health,
+		sums: c.sums, keepSeconds: f.keepSeconds, descent: descent,
+	}
+	c.keeper.Go(func() { k.run(ctx) }) // The goroutine ends with the chain.
+}
+
 // follow extends the chain until the link breaks.
 func (f *follower) follow(ctx context.Context, primary *remote.Node, l *link) error {
 	c := f.chain
-	if c.stopKeeper == nil {
-		var keeping context.Context
-		keeping, c.stopKeeper = context.WithCancel(ctx)
-		k := newKeeper(f, c)
-		c.keeper.Go(func() { k.run(keeping) }) // The goroutine ends with the chain.
-	}
+	c.health.confirmUsers() // The time without a primary does not count.
 	ctx, stop := context.WithCancel(ctx)
 	var beside sync.WaitGroup
 	defer beside.Wait()
 	defer stop()
 	defer c.releaseFile()
-	beside.Go(func() { l.report(ctx, c.progress) }) // Both goroutines end with ctx.
+	beside.Go(func() { l.report(ctx, c.progress, c.health) }) // Both goroutines end with ctx.
 	beside.Go(func() { f.watch(ctx, primary, c) })
 	last := c.last
 	last.History, last.Writer = l.history, f.id
-	return cutStream(l, last, f.Flushes, c)
+	return cutStream(l, last, f.Commands, c)
 }
 
 // watch follows what the stream does not carry: the primary's users, and its cluster.
@@ -209,13 +226,20 @@ func (f *follower) watch(ctx context.Context, primary *remote.Node, c *chain) {
 	}
 	reading := trouble{log: f.log, what: "Reading the users"}
 	for ; ctx.Err() == nil; pause(ctx, pollPeriod) {
-		if refresh(primary) != nil {
-			continue // The link reports a primary that fails.
+		if err := refresh(primary); err != nil {
+			if _, isLogin := errors.AsType[remote.LoginError](err); isLogin || remote.Refusal(err) != "" {
+				reading.note(err) // The link reports a primary that fails otherwise.
+			}
+			continue
 		}
 		c.progress.cluster.Store(new(primary.Info["shard_cluster"]))
 		if c.progress.wantsUsers.Swap(false) {
 			c.users.digest = ""
 		}
-		reading.note(c.users.check(primary, c.storeUsers))
+		err := c.users.check(primary, c.storeUsers)
+		reading.note(err)
+		if err == nil {
+			c.health.confirmUsers()
+		}
 	}
 }

@@ -1,8 +1,11 @@
 package follow
 
 import (
+	"io"
+
 	"valkey/archive/object"
 	"valkey/cli/remote"
+	"valkey/protocol/archival"
 )
 
 // usersWatch notices changes of a primary's users. It asks with ACL LIST, so that the right to replicate alone shows
@@ -37,8 +40,19 @@ func (w *usersWatch) check(primary *remote.Node, store func(micros int64, text [
 
 func (c *chain) storeUsers(micros int64, text []byte) error {
 	content, err := object.Pack(text, c.Recipients)
-	if err == nil {
-		c.outbox.add(upload{name: object.Users{Micros: micros, Writer: c.id}.Name(c.name), content: content})
+	if err != nil {
+		return err
 	}
-	return err
+	name, sum := object.Users{Micros: micros, Writer: c.id}.Name(c.name), object.NewChecksum()
+	_, _ = io.Copy(sum, content) // Both are in memory.
+	c.sums.add(name, sum.Sum32())
+	c.outbox.add(upload{name: name, content: content, done: func(isStored bool) {
+		if isStored {
+			c.progress.usersMicros.Store(micros)
+		}
+		if c.health.verdict().Fault == archival.NoUsers {
+			c.progress.wantsAudit.Store(true)
+		}
+	}})
+	return nil
 }

@@ -28,6 +28,16 @@ type Description struct {
 	Checksum uint32 `json:"crc32c"`
 	// Recipients is a fingerprint of the keys that the dump is encrypted to, or "".
 	Recipients string `json:"recipients,omitempty"`
+
+	// Release 0.8.0 writes none of the following.
+
+	// KeepSeconds and EverySeconds are the archiver's retention, and its time between two bases.
+	KeepSeconds  int64 `json:"keep,omitempty"`
+	EverySeconds int64 `json:"every,omitempty"`
+	// TookSeconds is how long this base has taken.
+	TookSeconds int64 `json:"took,omitempty"`
+	// Unloadable is set if the dump has values that a replay cannot load, as those of a C module.
+	Unloadable bool `json:"unloadable,omitempty"`
 }
 
 // NewChecksum returns the hash for Description.Checksum.

@@ -3,9 +3,12 @@
 package object
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"regexp"
+	"strconv"
+	"strings"
 	"time"
 )
 
@@ -18,6 +21,9 @@ const (
 
 // IdleSeconds is how long a segment without writes lasts.
 const IdleSeconds = 10
+
+// JumpSeconds is how far two stamps of a chain may be apart. After a smaller step back, the date stands still.
+const JumpSeconds = 300
 
 var (
 	chainPattern = regexp.MustCompile(`^([\w-]+)-\d{8}T\d{6}Z-[0-9a-f]{8}$`)
@@ -60,16 +66,32 @@ type Segment struct {
 	Writer uint64
 	// History is the replication id under which End is valid.
 	History string
+
+	// First is 0, unless the object is a bundle of segments. It is then the Second of the first of them. Start is the
+	// first's too, and all other fields are the last's.
+	First int64
+	// Checksum is that of a bundle's object.
+	Checksum uint32
 }
 
+// IsBundle reports whether the object has several segments.
+func (s Segment) IsBundle() bool { return s.First != 0 }
+
+// FirstSecond returns the Unix time of the object's first writes.
+func (s Segment) FirstSecond() int64 { return cmp.Or(s.First, s.Second) }
+
 // segmentFormat sorts names by End.
-const segmentFormat = "%019d-%d-%d-%d-%d-%d-%016x-%40s.zst"
+const segmentFormat = "%019d-%d-%d-%d-%d-%d-%016x-%40s"
 
 // Hour returns the folder, within LogFolder, of the segments of a second.
 func Hour(second int64) string { return time.Unix(second, 0).UTC().Format("20060102T15") }
 
 func (s Segment) file() string {
-	return fmt.Sprintf(segmentFormat, s.End, s.Start, s.Written, s.Flush, s.Second, s.Next, s.Writer, s.History)
+	stem := fmt.Sprintf(segmentFormat, s.End, s.Start, s.Written, s.Flush, s.Second, s.Next, s.Writer, s.History)
+	if s.IsBundle() {
+		return fmt.Sprintf("%s-%d-%08x.bundle", stem, s.First, s.Checksum)
+	}
+	return stem + ".zst"
 }
 
 // Name returns the name of the segment's object.
@@ -79,9 +101,23 @@ func (s Segment) Name(chain string) string {
 
 // ParseSegment reads the last part of a segment's name.
 func ParseSegment(file string) (s Segment, ok bool) {
-	_, err := fmt.Sscanf(file, segmentFormat,
-		&s.End, &s.Start, &s.Written, &s.Flush, &s.Second, &s.Next, &s.Writer, &s.History)
-	return s, err == nil && s.file() == file && 0 <= s.Start && s.Start < s.End
+	rest, _, _ := strings.Cut(file, ".")
+	word := func() (w string) {
+		w, rest, _ = strings.Cut(rest, "-")
+		return w
+	}
+	// Sscanf would take seconds for the names of a week. The comparison at the end catches every error.
+	for _, field := range [...]*int64{&s.End, &s.Start, &s.Written, &s.Flush, &s.Second, &s.Next} {
+		*field, _ = strconv.ParseInt(word(), 10, 64)
+	}
+	s.Writer, _ = strconv.ParseUint(word(), 16, 64)
+	s.History = word()
+	if rest != "" {
+		s.First, _ = strconv.ParseInt(word(), 10, 64)
+		sum, _ := strconv.ParseUint(word(), 16, 32)
+		s.Checksum = uint32(sum)
+	}
+	return s, s.file() == file && s.Start < s.End
 }
 
 // Base names a snapshot. It has two objects: the dump and, written after it, a Description.

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"errors"
+	"io"
 	"os"
 	"path"
 	"path/filepath"
@@ -40,8 +41,9 @@ func sample(t *testing.T, to Recipients) []byte {
 
 func read(stored []byte, keys Identities, name string, from, to int64) (text string, err error) {
 	err = Unpack(bytes.NewReader(stored), keys, func(content *bufio.Reader) error {
-		commands, err := ReadSegment(nil, content, name, from, to)
-		text = string(commands)
+		var commands bytes.Buffer
+		err := CopySegment(&commands, content, name, from, to)
+		text = commands.String()
 		return err
 	})
 	return text, err
@@ -101,25 +103,50 @@ func TestKeys(t *testing.T) {
 }
 
 func FuzzParseSegment(f *testing.F) {
-	s := Segment{1, 9, 8, 2, 1798901180, 1798901181, 0xab, strings.Repeat("c", 40)}
-	if got, ok := ParseSegment(path.Base(s.Name("chain"))); !ok || got != s {
-		f.Fatalf("%+v comes back as %+v", s, got)
+	segment := Segment{1, 9, 8, 2, 1798901180, 1798901181, 0xab, strings.Repeat("c", 40), 0, 0}
+	bundle := segment
+	bundle.First, bundle.Checksum = 1798901100, 0xfffffff0
+	for _, s := range []Segment{segment, bundle} {
+		if got, ok := ParseSegment(path.Base(s.Name("chain"))); !ok || got != s {
+			f.Fatalf("%+v comes back as %+v", s, got)
+		}
+		f.Add(s.file())
+		f.Add(s.file() + ".tmp")
 	}
-	f.Add(s.file())
-	f.Add(s.file() + ".tmp")
 	f.Fuzz(func(t *testing.T, file string) {
-		if s, ok := ParseSegment(file); ok && (s.Start >= s.End || !strings.HasSuffix(file, ".zst")) {
+		if s, ok := ParseSegment(file); ok && (s.Start >= s.End || strings.HasSuffix(file, ".zst") == s.IsBundle()) {
 			t.Errorf("%q passes", file)
 		}
 	})
 }
 
-func FuzzReadSegment(f *testing.F) {
+func FuzzCopySegment(f *testing.F) {
 	f.Add([]byte("\x06\x02abc\x00name"))
 	f.Fuzz(func(t *testing.T, content []byte) {
-		got, err := ReadSegment(nil, bufio.NewReader(bytes.NewReader(content)), "name", 2, 1000)
-		if err == nil && (len(got) > len(content) || !bytes.HasSuffix(content, []byte("name"))) {
-			t.Errorf("%q gives %q", content, got)
+		var got bytes.Buffer
+		err := CopySegment(&got, bufio.NewReader(bytes.NewReader(content)), "name", 2, 1000)
+		if err == nil && (got.Len() > len(content) || !bytes.HasSuffix(content, []byte("name"))) {
+			t.Errorf("%q gives %q", content, &got)
+		}
+	})
+}
+
+func FuzzMembers(f *testing.F) {
+	member := Segment{Start: 1, End: 9, Second: 5, Next: 6, History: strings.Repeat("c", 40)}
+	var sound bytes.Buffer
+	if err := AddMember(&sound, member, Section([]byte("content"))); err != nil {
+		f.Fatal(err)
+	}
+	bundle, sum := member, NewChecksum()
+	sum.Write(sound.Bytes())
+	bundle.First, bundle.Checksum = 5, sum.Sum32()
+	f.Add(sound.Bytes())
+	f.Add(sound.Bytes()[:sound.Len()-1])
+	f.Add(append(bytes.Clone(sound.Bytes()), 0))
+	f.Fuzz(func(t *testing.T, stored []byte) {
+		err := bundle.Members(bytes.NewReader(stored), func(Segment, io.Reader) error { return nil })
+		if (err == nil) != bytes.Equal(stored, sound.Bytes()) {
+			t.Errorf("%q gives %v", stored, err)
 		}
 	})
 }

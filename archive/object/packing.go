@@ -78,7 +78,12 @@ func Pack(content []byte, recipients Recipients) (*io.SectionReader, error) {
 	}
 	_, err = p.Write(content)
 	err = cmp.Or(err, p.Close())
-	return io.NewSectionReader(bytes.NewReader(packed.Bytes()), 0, int64(packed.Len())), err
+	return Section(packed.Bytes()), err
+}
+
+// Section returns an object that is in memory, in the form that a place takes.
+func Section(stored []byte) *io.SectionReader {
+	return io.NewSectionReader(bytes.NewReader(stored), 0, int64(len(stored)))
 }
 
 // Unpack passes the content of an object to use. Only its end proves the content to be intact, so Unpack reads the
@@ -93,9 +98,28 @@ func Unpack(from io.Reader, keys Identities, use func(*bufio.Reader) error) erro
 	if err := decoder.Reset(packed); err != nil {
 		return err
 	}
-	err = use(bufio.NewReader(decoder))
+	err = use(bufio.NewReaderSize(decoder, 16<<10))
 	_, damage := decoder.WriteTo(io.Discard)
 	return cmp.Or(damage, err)
+}
+
+// CheckSealed checks what can be checked of an object without its key: that it has a header of age, and room for a
+// content. isSealed is false, and nothing is consumed, if the object is not encrypted.
+func CheckSealed(from *bufio.Reader) (isSealed bool, err error) {
+	if head, _ := from.Peek(len(ageHead)); string(head) != ageHead { // An error recurs at the next read.
+		return false, nil
+	}
+	const contentBytesMin = 32 // a nonce, and the tag of one chunk
+	var seen bytes.Buffer
+	header, err := age.ExtractHeader(io.TeeReader(from, &seen))
+	if err != nil {
+		return true, err
+	}
+	rest, err := io.Copy(io.Discard, from)
+	if err == nil && int64(seen.Len()-len(header))+rest < contentBytesMin {
+		err = errors.New("it is cut off")
+	}
+	return true, err
 }
 
 func decrypt(from *bufio.Reader, keys Identities) (io.Reader, error) {

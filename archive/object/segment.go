@@ -6,7 +6,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"io"
-	"slices"
 )
 
 // runBytesMax is the longest run: a part of a segment's content in which nothing of the stream is left out. Each run
@@ -74,33 +73,35 @@ var (
 	errMisplaced = errors.New("it has the content of another object")
 )
 
-// ReadSegment appends to commands what the content of the named segment has between two offsets.
-func ReadSegment(commands []byte, content *bufio.Reader, name string, from, to int64) ([]byte, error) {
-	// Growing run by run costs more than unpacking. The offsets come from a name, and so are only a hint.
-	const hintBytesMax = 16 << 20
-	commands = slices.Grow(commands, int(min(max(to-from, 0), hintBytesMax)))
+// CopySegment writes to commands what the content of the named segment has between two offsets.
+func CopySegment(commands io.Writer, content *bufio.Reader, name string, from, to int64) error {
 	for {
 		length, err := binary.ReadVarint(content)
 		if err != nil || length < 0 || length > runBytesMax {
-			return nil, errRuns
+			return errRuns
 		}
 		if length == 0 {
 			break
 		}
 		at, err := binary.ReadVarint(content)
 		if err != nil || at < 0 {
-			return nil, errRuns
+			return errRuns
 		}
-		commands = slices.Grow(commands, int(length))
-		run := commands[len(commands):][:length]
-		if _, err := io.ReadFull(content, run); err != nil {
-			return nil, errRuns
+		for end := at + length; at != end; {
+			part, err := content.Peek(int(min(end-at, int64(content.Size()))))
+			if err != nil {
+				return errRuns
+			}
+			within := func(offset int64) int64 { return min(max(offset-at, 0), int64(len(part))) }
+			if _, err := commands.Write(part[within(from):within(to)]); err != nil {
+				return err
+			}
+			n, _ := content.Discard(len(part)) // They are buffered.
+			at += int64(n)
 		}
-		within := func(offset int64) int64 { return min(max(offset-at, 0), length) }
-		commands = append(commands, run[within(from):within(to)]...)
 	}
 	if own, _ := content.Peek(len(name) + 1); string(own) != name { // The content must end here.
-		return nil, errMisplaced
+		return errMisplaced
 	}
-	return commands, nil
+	return nil
 }

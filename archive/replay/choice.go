@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"valkey/archive/catalog"
 	"valkey/archive/object"
@@ -19,9 +20,14 @@ type Request struct {
 	// At is a Unix time, and Flush is "last" or the id of a flush. Without either, the newest state is wanted.
 	At    int64
 	Flush string
-	// Chains chooses among unrelated fleets, by names or their ends. Shard chooses one primary by its name.
-	Chains []string
-	Shard  string
+	// Later chooses the second time that At has come, if the clock has stepped back.
+	Later bool
+	// Chains chooses among unrelated fleets, by names or their ends. Fleet chooses by the name of a primary, with its
+	// cluster, and Shard without.
+	Chains       []string
+	Fleet, Shard string
+	// Foreign names primaries that are known to be of other fleets. Their chains count only if they are asked for.
+	Foreign []string
 }
 
 // target is the state of one primary.
@@ -47,13 +53,18 @@ func (r *Reader) Choose(ctx context.Context, want Request) (*Choice, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Choice{isLatest: want.At == 0}
+	if err := checkOneHistory(lines); err != nil {
+		return nil, err
+	}
+	c := &Choice{Second: want.At, isLatest: want.At == 0}
 	if c.isLatest {
 		c.targets = latest(lines)
-	} else if c.targets = at(lines, want.At); len(c.targets) == 0 {
-		return nil, r.unreachable(ctx, slices.Concat(lines...), want.At, whyNot(lines, want.At))
+	} else if c.targets, err = r.chooseAmongRepeated(ctx, lines, at(lines, want.At), want); err != nil {
+		return nil, err
+	} else if len(c.targets) == 0 {
+		return nil, r.unreachable(ctx, slices.Concat(lines...), want.At, whyNot(lines, want.At, time.Now()))
 	}
-	if err := checkOneFleet(c.targets); err != nil {
+	if err := checkOneEach(c.targets); err != nil {
 		return nil, err
 	}
 	if cluster := c.targets[0].line.Cluster(); cluster != "" && want.Shard == "" {
@@ -68,14 +79,18 @@ func (r *Reader) Choose(ctx context.Context, want Request) (*Choice, error) {
 	} else if c.isLatest {
 		r.warnOfBaseless(c.targets)
 	}
-	for _, t := range c.targets {
-		c.Second = max(c.Second, t.goal.Second)
+	if c.isLatest {
+		c.Second = lastSecond(c.targets)
 	}
 	return c, err
 }
 
+func lastSecond(targets []target) int64 {
+	return slices.MaxFunc(targets, func(a, b target) int { return cmp.Compare(a.goal.Second, b.goal.Second) }).goal.Second
+}
+
 // whyNot says why no line has a second.
-func whyNot(lines []catalog.Line, second int64) string {
+func whyNot(lines []catalog.Line, second int64, now time.Time) string {
 	var hasEarlier, hasLater bool
 	for _, l := range lines {
 		first, last := period(l)
@@ -85,44 +100,14 @@ func whyNot(lines []catalog.Line, second int64) string {
 	switch {
 	case !hasEarlier:
 		return "the archive begins later"
+	case !hasLater && second > now.Unix():
+		return fmt.Sprintf("that is in the future. This machine's clock shows %s; add a zone to the time if you mean another",
+			aof.FormatTime(now.Unix()))
 	case !hasLater:
 		return fmt.Sprintf("the archive ends before that. Without writes it trails by up to %d s; leave out --at to get "+
 			"all that it has", object.IdleSeconds)
 	}
 	return "it is in a gap of the archive"
-}
-
-// lines returns those that the request allows. A chosen chain stands for its ancestors and its cluster too.
-func (r *Reader) lines(want Request) ([]catalog.Line, error) {
-	all := r.Catalog.Lines()
-	switch {
-	case len(r.Catalog.Chains) == 0:
-		return nil, fmt.Errorf("%s holds no archive: give --from exactly what run has as --to", r.Catalog)
-	case len(all) == 0:
-		return nil, fmt.Errorf("the archive in %s has no base: the archiver's log says whether one is under way", r.Catalog)
-	}
-	var chosen []catalog.Line
-	for _, name := range want.Chains {
-		isNamed := func(c *catalog.Chain) bool { return c.Name == name || strings.HasSuffix(c.Name, "-"+name) }
-		i := slices.IndexFunc(all, func(l catalog.Line) bool { return slices.ContainsFunc(l, isNamed) })
-		if i < 0 {
-			return nil, fmt.Errorf("no chain with a base is called %q: see valkey-archive list", name)
-		}
-		chosen = append(chosen, all[i][slices.IndexFunc(all[i], isNamed):])
-	}
-	if len(chosen) > 0 {
-		all = slices.Concat(chosen, slices.DeleteFunc(all, func(l catalog.Line) bool {
-			isRival := func(named catalog.Line) bool { return named[0].Label == l[0].Label }
-			return l.Cluster() == "" || l.Cluster() != chosen[0].Cluster() || slices.ContainsFunc(chosen, isRival)
-		}))
-	}
-	if want.Shard != "" {
-		all = slices.DeleteFunc(all, func(l catalog.Line) bool { return l[0].Label != object.Label(want.Shard) })
-	}
-	if len(all) == 0 {
-		return nil, fmt.Errorf("the archive has no shard called %q: see valkey-archive list", want.Shard)
-	}
-	return all, nil
 }
 
 // latest returns the end of each line. A base that retention has spared counts only if there is nothing else.
@@ -138,8 +123,8 @@ func latest(lines []catalog.Line) (all []target) {
 
 // recent leaves out the shards whose chains have ended before the others.
 func recent(shards []target) []target {
-	last := slices.MaxFunc(shards, func(a, b target) int { return cmp.Compare(a.goal.Second, b.goal.Second) }).goal.Second
-	return slices.DeleteFunc(slices.Clone(shards), func(t target) bool { return t.goal.Second < last-idleSecondsMax })
+	last := lastSecond(shards)
+	return slices.DeleteFunc(slices.Clone(shards), func(t target) bool { return t.isStale(last) })
 }
 
 // at returns the newest chain of each line that has a second.
@@ -156,25 +141,19 @@ func at(lines []catalog.Line, second int64) (all []target) {
 	return all
 }
 
-func checkOneFleet(targets []target) error {
-	var list strings.Builder
-	cluster, isOne := targets[0].line.Cluster(), true
-	for i, t := range targets {
-		isRival := func(other target) bool { return other.chain.Label == t.chain.Label }
-		if i > 0 && (cluster == "" || t.line.Cluster() != cluster || slices.ContainsFunc(targets[:i], isRival)) {
-			isOne = false
-		}
-		first, last, _ := t.chain.Period()
-		fmt.Fprintf(&list, "\n  --chain %s  %s to %s%s", t.chain.Name, aof.FormatTime(first), aof.FormatTime(last),
-			describe(t.chain))
-		if len(t.chain.Faults) > 0 {
-			fmt.Fprintf(&list, "; %v", t.chain.Faults[0])
-		}
+// checkOneEach fails if a primary has several states, as when FORCE has passed over some writes.
+func checkOneEach(targets []target) error {
+	var chains []*catalog.Chain
+	isOne := true
+	for _, t := range targets {
+		isOne = isOne && t.line.Cluster() == targets[0].line.Cluster() &&
+			!slices.ContainsFunc(chains, func(c *catalog.Chain) bool { return c.Label == t.chain.Label })
+		chains = append(chains, t.chain)
 	}
 	if isOne {
 		return nil
 	}
-	return fmt.Errorf("the archive has several histories, as of different fleets or after FORCE. Choose one:%s", &list)
+	return errSeveral(chains)
 }
 
 // warnOfBaseless names the chains that have later writes than the targets, but cannot be replayed.

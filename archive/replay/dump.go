@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"valkey/archive/catalog"
 	"valkey/archive/object"
@@ -46,7 +47,9 @@ func (r *Reader) Dump(ctx context.Context, c *Choice, keys []byte, file string) 
 		}
 		c.Second, c.targets = attempt.Second, attempt.targets
 		for _, t := range c.targets {
-			if err == nil && t.goal.Second < c.Second {
+			if err == nil && t.isStale(c.Second) {
+				r.UI.Say("Warning: %v, and its keys are as they were then.", t.errStale(c.Second))
+			} else if err == nil && t.goal.Second < c.Second {
 				r.UI.Say("Note: the archive of %s ends at %s. Without writes, it trails by up to %d s.", t.chain.Label,
 					aof.FormatTime(t.goal.Second), object.IdleSeconds)
 			}
@@ -54,6 +57,14 @@ func (r *Reader) Dump(ctx context.Context, c *Choice, keys []byte, file string) 
 		return got, err
 	}
 	return persist.Recovered{}, c.errIncomplete()
+}
+
+// isStale reports whether a shard's chain ends longer before a second than one without writes would.
+func (t target) isStale(second int64) bool { return t.goal.Second < second-idleSecondsMax }
+
+func (t target) errStale(second int64) error {
+	return fmt.Errorf("the archive of the shard %s ends at %s, which is %s before the others", t.chain.Label,
+		aof.FormatTime(t.goal.Second), time.Duration(second-t.goal.Second)*time.Second)
 }
 
 func (r *Reader) checkNoShardInGap(ctx context.Context, c *Choice) error {
@@ -102,7 +113,8 @@ func (c *Choice) errIncomplete() error {
 		first, last := period(l)
 		fmt.Fprintf(&list, "\n  %s: %s to %s", l[0].Label, aof.FormatTime(first), aof.FormatTime(last))
 	}
-	return fmt.Errorf("cannot restore %s: the archived shards do not have each slot exactly once. Choose a time that "+
+	return fmt.Errorf("cannot restore %s: the archived shards do not have each slot exactly once, as when one "+
+		"is not archived. Choose a time that "+
 		"all shards have, or one of them with --shard:%s", aof.FormatTime(c.Second), &list)
 }
 

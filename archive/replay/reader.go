@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 
@@ -19,6 +18,7 @@ import (
 	"valkey/server"
 	"valkey/server/aof"
 	"valkey/server/persist"
+	"valkey/store/rdb"
 )
 
 // Reader reads one archive, and tells the operator what it does.
@@ -27,15 +27,42 @@ type Reader struct {
 	Keys    object.Identities
 	// Renames are the rename-command lines of the archived servers.
 	Renames []configs.Rename
-	UI      *report.Console
+	// SkipsUnknown leaves out the commands and values that a replay does not know.
+	SkipsUnknown bool
+	Guard        *Guard
+	UI           *report.Console
+}
+
+// KnownCommands returns the names that a replay can run, in lower case.
+func KnownCommands(renames []configs.Rename) (map[string]bool, error) {
+	table, err := server.RecoveryCommands()
+	if err != nil {
+		return nil, err
+	}
+	known := map[string]bool{}
+	for _, d := range table.Commands() {
+		known[strings.ToLower(d.Name)] = true
+	}
+	for _, r := range renames {
+		known[strings.ToLower(r.To)] = true
+	}
+	return known, nil
 }
 
 // replay runs a plan, and saves the keys in a dump, unless that is "".
 func (r *Reader) replay(ctx context.Context, p *catalog.Plan, keys []byte, dump string) (persist.Recovered, error) {
-	want := persist.Recovery{Stream: stream{r, ctx, p}, Point: aof.Point{Unix: p.Goal.Second}, Keys: keys, Dump: dump}
-	got, err := server.Recover(want, manual.Version, r.Renames...)
-	if err != nil && strings.Contains(strings.ToLower(err.Error()), "unknown command") {
-		err = fmt.Errorf("%w\nIf the servers have renamed it, add --rename-command OLD=NEW", err)
+	got, err := server.Recover(persist.Recovery{
+		Stream: stream{r, ctx, p}, Point: aof.Point{Unix: p.Goal.Time()}, Keys: keys, Dump: dump,
+		SkipsUnknown: r.SkipsUnknown,
+	}, manual.Version, r.Renames...)
+	const skip = "What a C module has written cannot be restored, and --skip-modules leaves that out"
+	switch _, isUnsupported := errors.AsType[*rdb.UnsupportedError](err); {
+	case isUnsupported:
+		err = fmt.Errorf("%w\n%s", err, skip)
+	case err != nil && strings.Contains(strings.ToLower(err.Error()), "unknown command"):
+		err = fmt.Errorf("%w\nIf the servers have renamed it, add --rename-command OLD=NEW. %s", err, skip)
+	case err == nil && len(got.Skipped) > 0:
+		r.UI.Say("Warning: these are left out, as --skip-modules asks: %s.", strings.Join(got.Skipped, ", "))
 	}
 	return got, err
 }
@@ -59,7 +86,7 @@ func (r *Reader) recover(ctx context.Context, t target, keys []byte, dump string
 			if len(t.chain.Faults) > 0 && cause == "" {
 				reason += "; " + t.chain.Faults[0].Error()
 			}
-			return got, r.unreachable(ctx, t.line, t.goal.Second, cmp.Or(cause, reason))
+			return got, r.unreachable(ctx, t.line, t.goal.Time(), cmp.Or(cause, reason))
 		}
 		cause = cmp.Or(cause, err.Error())
 		if err := r.exclude(ctx, t, p, err); err != nil {
@@ -131,11 +158,10 @@ func (r *Reader) unreachable(ctx context.Context, chains []*catalog.Chain, secon
 	return fmt.Errorf("cannot restore %s: %s\n%s", aof.FormatTime(second), reason, advice)
 }
 
-func (r *Reader) readUsers(ctx context.Context, c *catalog.Chain, u object.Users) (string, error) {
-	var text strings.Builder
-	err := r.Catalog.Unpack(ctx, u.Name(c.Name), r.Keys, func(content *bufio.Reader) error {
-		_, err := io.Copy(&text, content)
+func (r *Reader) readUsers(ctx context.Context, c *catalog.Chain, u object.Users) (text string, err error) {
+	err = r.Catalog.Unpack(ctx, u.Name(c.Name), r.Keys, func(content *bufio.Reader) (err error) {
+		text, err = object.ReadUsers(content)
 		return err
 	})
-	return text.String(), err
+	return text, err
 }

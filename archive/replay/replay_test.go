@@ -66,7 +66,7 @@ func TestFormat1(t *testing.T) {
 		}
 	}
 	r, _ := open(t, stored)
-	must(t, r.Verify(t.Context(), Request{}))
+	must(t, r.Verify(t.Context(), Request{}, t.TempDir()))
 	choice, err := r.Choose(t.Context(), Request{})
 	must(t, err)
 	if users, err := r.Users(t.Context(), choice); !strings.HasPrefix(users, "user default on nopass") {
@@ -78,13 +78,55 @@ func TestFormat1(t *testing.T) {
 func TestEncryptedFormat1(t *testing.T) {
 	r, _ := open(t, stored+"-encrypted")
 	must(t, r.Keys.Add(stored+"-encrypted.identity"))
-	must(t, r.Verify(t.Context(), Request{}))
+	must(t, r.Verify(t.Context(), Request{}, t.TempDir()))
 	choice, err := r.Choose(t.Context(), Request{})
 	must(t, err)
 	got, err := r.Dump(t.Context(), choice, nil, "")
 	must(t, err)
 	if users, err := r.Users(t.Context(), choice); got.Keys != 2 || !strings.HasPrefix(users, "user default on") {
 		t.Errorf("there are %d keys, and the users are %q: %v", got.Keys, users, err)
+	}
+}
+
+// TestBundlesAndNotes reads an archive that gains a key every 290 s, and whose clock steps back after the last.
+func TestBundlesAndNotes(t *testing.T) {
+	const start, step = 1_700_000_000, 290
+	for _, c := range []struct {
+		want Request
+		keys int
+	}{
+		{Request{At: start + step - 1}, 2}, {Request{At: start + step}, 3}, {Request{At: start + 8*step}, 10},
+		{Request{At: start + 15*step}, 17}, {Request{At: start + 15*step, Later: true}, 18},
+	} {
+		r, _ := open(t, stored+"-bundles")
+		choice, err := r.Choose(t.Context(), c.want)
+		must(t, err)
+		if got, err := r.Dump(t.Context(), choice, nil, ""); err != nil || got.Keys != c.keys {
+			t.Errorf("%+v gives %d keys, not %d: %v", c.want, got.Keys, c.keys, err)
+		}
+	}
+}
+
+func TestReplayLeavesAServerItsMemory(t *testing.T) {
+	const mb = 1 << 20
+	for _, c := range []struct {
+		free, own int
+		goesOn    bool
+	}{{900 * mb, 5000 * mb, true}, {700 * mb, 5000 * mb, false}, {100 * mb, 50 * mb, true}} {
+		r, _ := open(t, stored)
+		r.Guard = &Guard{room: func() (int, int, int) { return 8000 * mb, c.free, c.own }}
+		choice, err := r.Choose(t.Context(), Request{})
+		must(t, err)
+		_, err = r.Dump(t.Context(), choice, nil, "")
+		if (err == nil) != c.goesOn || err != nil && !strings.HasPrefix(err.Error(), "the replay has taken") {
+			t.Errorf("%+v gives %v", c, err)
+		}
+	}
+}
+
+func TestFutureTimeIsCalledSo(t *testing.T) {
+	if err := restore(t, stored, time.Now().Unix()+3600); err == nil || !strings.Contains(err.Error(), "future") {
+		t.Errorf("it gives %v", err)
 	}
 }
 
@@ -106,7 +148,7 @@ func TestEachFaultIsNamed(t *testing.T) {
 				must(t, os.CopyFS(folder, os.DirFS(stored)))
 				must(t, cause(filepath.Join(folder, name)))
 				r, _ := open(t, folder)
-				if err := r.Verify(t.Context(), Request{}); err == nil || !strings.Contains(err.Error(), offset) {
+				if err := r.Verify(t.Context(), Request{}, t.TempDir()); err == nil || !strings.Contains(err.Error(), offset) {
 					t.Errorf("verify says %v", err)
 				}
 				for _, second := range []int64{first + 1, last - 1} {
@@ -138,11 +180,11 @@ func TestVerifyTellsExpiryFromLoss(t *testing.T) {
 	e, err := c.Expiry(t.Context(), 1)
 	must(t, err)
 	must(t, e.Delete(t.Context()))
-	must(t, r.Verify(t.Context(), Request{}))
+	must(t, r.Verify(t.Context(), Request{}, t.TempDir()))
 
 	must(t, os.RemoveAll(filepath.Join(folder, c.Name, "log")))
 	r, _ = open(t, folder)
-	if err := r.Verify(t.Context(), Request{}); err == nil {
+	if err := r.Verify(t.Context(), Request{}, t.TempDir()); err == nil {
 		t.Error("an archive without segments is sound")
 	}
 }

@@ -2,6 +2,7 @@ package replay
 
 import (
 	"bufio"
+	"bytes"
 	"cmp"
 	"context"
 	"io"
@@ -13,8 +14,12 @@ import (
 	"valkey/frontend/resp"
 )
 
-// downloadsAtOnce is how many segments are on their way or in memory. It hides the latency of the place.
-const downloadsAtOnce = 32
+const (
+	// downloadsAtOnce is how many pieces are on their way or in memory. It hides the latency of the place.
+	downloadsAtOnce = 32
+	// aheadBytesMax bounds their size. A piece of over half of it is not held in memory, but replayed as it arrives.
+	aheadBytesMax = 48 << 20
+)
 
 // stream downloads the objects of a plan. It implements persist.Stream.
 type stream struct {
@@ -25,78 +30,106 @@ type stream struct {
 
 func (s stream) Base(load func(io.Reader, int64) error) error {
 	b := s.plan.Base
+	ctx, stop := context.WithCancelCause(s.ctx)
+	defer stop(nil)
 	var refusal error // If the object is intact, the load has failed for another reason.
-	err := s.plan.Chain.ReadDump(s.ctx, b, func(stored io.Reader) error {
+	err := s.plan.Chain.ReadDump(ctx, b, func(stored io.Reader) error {
 		return object.Unpack(stored, s.Keys, func(content *bufio.Reader) error {
-			refusal = load(s.UI.Meter(s.ctx, content, "loaded"), b.Bytes)
+			refusal = load(s.Guard.watch(s.UI.Meter(ctx, content, "loaded"), stop), b.Bytes)
 			return nil
 		})
 	})
-	return cmp.Or(err, refusal)
+	return cmp.Or(context.Cause(ctx), err, refusal)
 }
 
 func (s stream) Commands(run func(io.Reader) error) error {
-	ctx, stop := context.WithCancel(s.ctx)
+	ctx, stop := context.WithCancelCause(s.ctx)
 	s.ctx = ctx
-	c := &commands{stream: s, unread: resp.AppendCommand(nil, "SELECT", strconv.Itoa(s.plan.Base.DB))}
+	c := &commands{stream: s}
 	defer c.downloads.Wait()
-	defer stop()
-	for range downloadsAtOnce {
-		c.download(nil)
+	defer stop(nil)
+	selection := bytes.NewReader(resp.AppendCommand(nil, "SELECT", strconv.Itoa(s.plan.Base.DB)))
+	err := run(s.Guard.watch(io.MultiReader(selection, c), stop))
+	if err != nil && c.err == nil && c.current != nil { // Damage is the better explanation.
+		_, c.err = io.Copy(io.Discard, c.current)
 	}
-	err := run(c)
-	return cmp.Or(c.current.err, err)
+	return cmp.Or(context.Cause(ctx), c.err, err)
 }
 
-// commands reads the pieces of a plan in order. It gives no byte of a segment before all of it is found intact.
+// commands reads the pieces of a plan in order.
 type commands struct {
 	stream
 	downloads sync.WaitGroup
-	// begun counts the downloads, and coming has the results of those that have not been read yet.
-	begun   int
-	coming  []chan piece
-	current piece
-	unread  []byte
+	// done counts the pieces that have been read, and current is the next, or nil.
+	done    int
+	current io.Reader
+	// coming has the downloads that follow it, and aheadBytes the size of those and of current.
+	coming     []chan download
+	aheadBytes int64
+	err        error
 }
 
-type piece struct {
-	commands []byte
+type download struct {
+	commands io.Reader
 	err      error
 }
 
-// download begins to fetch the next piece into buffer.
-func (c *commands) download(buffer []byte) {
-	if c.begun == len(c.plan.Pieces) {
-		return
-	}
-	want, result := c.plan.Pieces[c.begun], make(chan piece, 1)
-	c.begun++
-	c.coming = append(c.coming, result)
-	c.downloads.Go(func() { // The goroutine ends with its request, or with c.ctx.
-		var p piece
-		p.err = c.Catalog.Unpack(c.ctx, want.Name, c.Keys, func(content *bufio.Reader) (err error) {
-			p.commands, err = object.ReadSegment(buffer[:0], content, want.Name, want.From, want.To)
-			return err
-		})
-		result <- p
-	})
-}
-
-func (c *commands) Read(b []byte) (int, error) {
-	for len(c.unread) == 0 && c.current.err == nil {
-		if len(c.coming) == 0 {
+func (c *commands) Read(b []byte) (n int, err error) {
+	for n == 0 && c.err == nil {
+		if c.done == len(c.plan.Pieces) {
 			return 0, io.EOF
 		}
-		c.UI.Progress("replayed %d of %d segments", c.begun-len(c.coming), len(c.plan.Pieces))
-		used := c.current.commands
-		c.current, c.coming = <-c.coming[0], c.coming[1:]
-		c.unread = c.current.commands
-		c.download(used)
+		if c.current == nil {
+			c.err = c.advance()
+			continue
+		}
+		if n, err = c.current.Read(b); err == io.EOF {
+			c.aheadBytes -= sizeOf(c.plan.Pieces[c.done])
+			c.done, c.current = c.done+1, nil
+		} else {
+			c.err = err
+		}
 	}
-	if c.current.err != nil {
-		return 0, c.current.err
+	return n, c.err
+}
+
+// advance waits for the next piece. It leaves c.current nil if the plan has had to change.
+func (c *commands) advance() error {
+	c.UI.Progress("replayed %d of %d segments", c.done, len(c.plan.Pieces))
+	for _, piece := range c.plan.Pieces[c.done+len(c.coming):] {
+		if len(c.coming) == downloadsAtOnce || c.aheadBytes+sizeOf(piece) > aheadBytesMax {
+			break
+		}
+		c.begin(piece)
 	}
-	n := copy(b, c.unread)
-	c.unread = c.unread[n:]
-	return n, nil
+	next := <-c.coming[0]
+	c.coming = c.coming[1:]
+	if next.err != nil && c.plan.Mend(c.ctx, c.done, next.err) {
+		c.coming, c.aheadBytes = nil, 0
+		return nil
+	}
+	c.current = next.commands
+	return next.err
+}
+
+// sizeOf returns what a piece counts against aheadBytesMax. The offsets include messages, which are not stored.
+func sizeOf(piece catalog.Piece) int64 { return min(piece.To-piece.From, aheadBytesMax) }
+
+func (c *commands) begin(piece catalog.Piece) {
+	result := make(chan download, 1)
+	c.coming = append(c.coming, result)
+	isLarge := sizeOf(piece) > aheadBytesMax/2
+	c.aheadBytes += sizeOf(piece)
+	c.downloads.Go(func() { // The goroutine ends with its request, or with c.ctx.
+		if isLarge {
+			from, to := io.Pipe()
+			defer context.AfterFunc(c.ctx, func() { from.CloseWithError(c.ctx.Err()) })()
+			result <- download{commands: from}
+			to.CloseWithError(c.plan.Copy(c.ctx, to, piece, c.Keys))
+			return
+		}
+		whole := bytes.NewBuffer(make([]byte, 0, sizeOf(piece)))
+		err := c.plan.Copy(c.ctx, whole, piece, c.Keys)
+		result <- download{whole, err}
+	})
 }

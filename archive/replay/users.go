@@ -3,7 +3,6 @@ package replay
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"math"
 	"slices"
 	"strings"
@@ -36,14 +35,11 @@ func (r *Reader) users(ctx context.Context, c *Choice, second int64, of func(tar
 		if end(t) < last-idleSecondsMax {
 			continue
 		}
-		all, err := of(t).Users(ctx)
+		stored, err := of(t).UsersAt(ctx, second)
 		if err != nil {
 			return "", err
 		}
-		if len(all) == 0 {
-			return "", errNoUsers(of(t))
-		}
-		text, err := r.readUsers(ctx, of(t), all[catalog.UsersAt(all, second)])
+		text, err := r.readUsers(ctx, of(t), stored)
 		if err != nil {
 			return "", err
 		}
@@ -58,8 +54,4 @@ func (r *Reader) users(ctx context.Context, c *Choice, second int64, of func(tar
 func subject(line string) []string {
 	words := strings.SplitN(line, " ", 3)
 	return words[:min(len(words), 2)]
-}
-
-func errNoUsers(c *catalog.Chain) error {
-	return fmt.Errorf("%s/users is missing, as when the archiver may not run ACL LIST", c.Name)
 }

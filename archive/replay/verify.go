@@ -5,16 +5,19 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"os"
+	"path/filepath"
 	"slices"
 
 	"valkey/archive/catalog"
 	"valkey/cli/report"
+	"valkey/protocol/archival"
 	"valkey/server/aof"
 )
 
-// Verify loads every base, replays the segments up to the next, and reads all users. After faults it lists what is
-// left, and returns them all.
-func (r *Reader) Verify(ctx context.Context, want Request) error {
+// Verify loads every base, replays the segments up to the next, reads all users, and judges the newest second of each
+// fleet. After faults it lists what is left, and returns them all. A cluster needs a folder for some small files.
+func (r *Reader) Verify(ctx context.Context, want Request, scratch string) error {
 	lines, err := r.lines(want)
 	if err != nil {
 		return err
@@ -30,6 +33,14 @@ func (r *Reader) Verify(ctx context.Context, want Request) error {
 			faults = append(faults, found...)
 		}
 	}
+	for _, fleet := range fleets(lines) {
+		if len(faults) > 0 { // They explain whatever else would be found.
+			break
+		}
+		if faults, err = r.judge(ctx, fleet, want, scratch); err != nil {
+			return err
+		}
+	}
 	if len(faults) == 0 {
 		r.warnOfBaseless(latest(lines))
 		for _, t := range latest(lines) {
@@ -38,10 +49,61 @@ func (r *Reader) Verify(ctx context.Context, want Request) error {
 		r.UI.Say("The archive is sound.")
 		return nil
 	}
-	r.UI.Say("If a damaged object keeps the present from being restored, move it away and restart the archiver, which " +
-		"then takes a base.")
+	r.UI.Say("If a damaged object keeps the present from being restored, the archiver takes a base once it has read " +
+		"that back, which it does first after a restart.")
 	r.UI.Say("These times can still be restored:")
 	return errors.Join(append(faults, r.List(ctx, want))...)
+}
+
+// judge returns why a restore of a fleet's newest second would fail, although all objects are sound.
+func (r *Reader) judge(ctx context.Context, fleet []catalog.Line, want Request, scratch string) ([]error, error) {
+	ends := latest(fleet)
+	ends = slices.DeleteFunc(slices.Clone(ends), func(t target) bool {
+		return slices.ContainsFunc(ends, func(later target) bool {
+			return later.chain.Label == t.chain.Label && later.goal.Second > t.goal.Second
+		})
+	})
+	var faults []error
+	for _, t := range recent(ends) {
+		_, found, err := t.chain.Judge(ctx, catalog.Expected{})
+		if err != nil {
+			return nil, err
+		}
+		for _, f := range found {
+			if f.Fault != archival.Unreplayable { // The replays have known better.
+				faults = append(faults, f.Err)
+			}
+		}
+	}
+	if cluster := recent(ends)[0].line.Cluster(); cluster != "" && want.Shard == "" {
+		isOutside := func(l catalog.Line) bool { return l.Cluster() != cluster }
+		faults = append(faults, r.checkSlots(ctx, &Choice{
+			Second: lastSecond(ends), isLatest: true, shards: slices.DeleteFunc(slices.Clone(fleet), isOutside),
+			targets: slices.DeleteFunc(ends, func(t target) bool { return isOutside(t.line) }),
+		}, scratch)...)
+	}
+	return faults, ctx.Err()
+}
+
+// checkSlots makes the dump of a cluster without its keys, which fails as the real one would if a slot is missing.
+func (r *Reader) checkSlots(ctx context.Context, c *Choice, scratch string) (faults []error) {
+	folder, err := os.MkdirTemp(scratch, "valkey-archive-*")
+	if err != nil {
+		return []error{fmt.Errorf("cannot check the slots without a folder for temporary files: see --spool: %w", err)}
+	}
+	defer func() { _ = os.RemoveAll(folder) }() // It has only copies.
+	r.UI.Say("Checking that the shards have each slot.")
+	quiet := *r
+	quiet.UI = r.UI.Quiet()
+	if _, err := quiet.Dump(ctx, c, []byte{}, filepath.Join(folder, "dump.rdb")); err != nil {
+		return []error{err}
+	}
+	for _, t := range c.targets {
+		if t.isStale(c.Second) {
+			faults = append(faults, t.errStale(c.Second))
+		}
+	}
+	return faults
 }
 
 // verifyBesideRetention begins again if faults may be objects that have expired meanwhile.
@@ -104,7 +166,8 @@ func (r *Reader) verifyFrom(ctx context.Context, c *catalog.Chain, b *catalog.Ba
 func (r *Reader) verifyUsers(ctx context.Context, c *catalog.Chain) (faults []error, err error) {
 	all, err := c.Users(ctx)
 	if err == nil && len(all) == 0 {
-		return []error{errNoUsers(c)}, nil
+		_, err := c.UsersAt(ctx, 0)
+		return []error{err}, nil
 	}
 	for _, u := range all {
 		if _, err := r.readUsers(ctx, c, u); err != nil {

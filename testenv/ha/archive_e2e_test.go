@@ -140,12 +140,16 @@ func TestArchiveOutlivesTheMachines(t *testing.T) {
 	o.Password = "new"
 	op := newOperator(t, o, nil)
 	a.env = append(a.env, op.env...)
-	a.start(op.Fleet, "--user=admin", "--keep=1s", "--base-every=1s")
+	awaitLogged(t, a.start(op.Fleet, "--user=admin"), "--no-encryption")
+	a.start(op.Fleet, "--user=admin", "--keep=1s", "--base-every=1s", "--no-encryption")
 	a.await(op.Fleet)
 	restore := []string{"restore", sentinelsOf(op.Fleet), "--user=admin", "--yes", "--identity", identity}
 	out, err := a.try(restore...)
 	if err == nil || strings.Count(out, "--chain") != 2 {
 		t.Fatalf("with an empty new fleet in the archive: %v\n%s", err, out)
+	}
+	if out, err := a.try(append(restore, "--at", filled)...); err == nil {
+		t.Fatalf("a time has chosen the fleet:\n%s", out)
 	}
 	a.read(append(restore, "--at", filled, "--chain", regexp.MustCompile(`--chain (\S+)`).FindStringSubmatch(out)[1])...)
 	op.isFilled(op.Settle(t))

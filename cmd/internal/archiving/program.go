@@ -29,7 +29,7 @@ type command struct {
 
 func commands() []command {
 	type tables = []options.Table[settings]
-	source, renames, state := sourceOptions(), renameOptions(), stateOptions()
+	source, renames, state, replays := sourceOptions(), renameOptions(), stateOptions(), replayOptions()
 	spool, bucket, fleet := spoolOptions(), bucketOptions(), fleetOptions()
 	return []command{
 		{"run", "", tables{runOptions(), renames, spool, bucket, fleet}, "Follow a strict fleet or cluster, and store its " +
@@ -37,12 +37,13 @@ func commands() []command {
 			(*settings).run},
 		{"list", "", tables{source, bucket}, "Show the times that can be restored, the gaps and the flushes.",
 			(*settings).list},
-		{"verify", "", tables{source, renames, bucket}, "Load every base and replay every segment. It exits " +
-			"with 1 if an object is missing or damaged.", (*settings).verify},
-		{"dump", "FILE", tables{source, state, dumpOptions(), renames, bucket}, "Write the data of one " +
+		{"verify", "", tables{source, renames, replays, spool, bucket}, "Load every base and replay every segment. It " +
+			"exits with 1 if an object is missing or damaged, or if a restore would fail for another reason.",
+			(*settings).verify},
+		{"dump", "FILE", tables{source, state, dumpOptions(), renames, replays, bucket}, "Write the data of one " +
 			"second to an RDB file; by default the newest.", (*settings).dump},
-		{"restore", "", tables{source, state, restoreOptions(), renames, spool, bucket, fleet}, "Bring a fleet to such " +
-			"a state, as valkey-cli's restore does, and create the users that it lacks.", (*settings).restore},
+		{"restore", "", tables{source, state, restoreOptions(), renames, replays, spool, bucket, fleet}, "Bring a fleet " +
+			"to such a state, as valkey-cli's restore does, and create the users that it lacks.", (*settings).restore},
 		{"forget", "", tables{fleet}, "Have a fleet forget the archives whose archiver has been switched off, so that " +
 			"it no longer warns of them.", (*settings).forget},
 	}

@@ -7,10 +7,11 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync/atomic"
+	"time"
 
 	"golang.org/x/sys/unix"
 
-	"valkey/archive/catalog"
 	"valkey/archive/place"
 	"valkey/archive/replay"
 	"valkey/cli/dumps"
@@ -25,11 +26,30 @@ func (s *settings) open(ctx context.Context) error {
 		return errors.New("--from is missing: name a folder, or s3://bucket/prefix")
 	}
 	p, err := place.Open(s.place, s.bucket)
-	if err == nil {
-		s.reader.UI = report.NewConsole(os.Stdout)
-		s.reader.Catalog, err = catalog.Open(ctx, p, "")
+	if err != nil {
+		return err
 	}
-	return err
+	s.reader.UI = report.NewConsole(os.Stdout)
+	if doubt := place.Doubt(p, s.place); doubt != "" {
+		s.reader.UI.Say("Warning: %s.", doubt)
+	}
+	if !s.usesAllMemory {
+		s.reader.Guard = replay.NewGuard()
+	}
+	place.WaitOutOutages(p, tellOfWaits())
+	return unlessInterrupted(ctx, s.reader.Open(ctx, p, s.request))
+}
+
+// tellOfWaits returns a function that names a failure every few seconds. Any goroutine may call it.
+func tellOfWaits() func(error) {
+	const period = 5 * time.Second
+	var toldAt atomic.Pointer[time.Time]
+	return func(failure error) {
+		last := toldAt.Load()
+		if (last == nil || time.Since(*last) >= period) && toldAt.CompareAndSwap(last, new(time.Now())) {
+			fmt.Printf("A request has failed, and is repeated for up to %.0f minutes: %v\n", place.OutageMax.Minutes(), failure)
+		}
+	}
 }
 
 func (s *settings) list(ctx context.Context, _ []string) error {
@@ -43,7 +63,7 @@ func (s *settings) verify(ctx context.Context, _ []string) error {
 	if err := s.open(ctx); err != nil {
 		return err
 	}
-	return unlessInterrupted(ctx, s.reader.Verify(ctx, s.request))
+	return unlessInterrupted(ctx, s.reader.Verify(ctx, s.request, s.following.SpoolFolder))
 }
 
 func (s *settings) choose(ctx context.Context) (*replay.Choice, error) {
@@ -127,6 +147,10 @@ func (s *settings) restore(ctx context.Context, _ []string) error {
 
 // prepareRestore fills in shell.Archived, and returns the dump. That has no name, so a killed task leaves no file.
 func (s *settings) prepareRestore(ctx context.Context, shell *tasks.Shell) (*os.File, error) {
+	var err error
+	if s.request.Foreign, err = otherFleets(shell.Group); err != nil {
+		return nil, err
+	}
 	choice, err := s.choose(ctx)
 	if err != nil {
 		return nil, err

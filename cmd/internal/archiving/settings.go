@@ -4,10 +4,8 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"math"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 	_ "time/tzdata" // for --at, as containers have no names of zones
@@ -37,6 +35,8 @@ type settings struct {
 	keys      []byte
 	usersFile string
 	noUsers   bool
+
+	shortens, usesAllMemory bool
 	// passed are the options for the task restore.
 	passed []string
 
@@ -48,7 +48,8 @@ const day = 24 * time.Hour
 
 func defaults() *settings {
 	return &settings{server: client.Local(), following: follow.Options{
-		Keep: 7 * day, BaseEvery: day, SpoolMax: 4 << 30, Flushes: []string{"FLUSHALL", "FLUSHDB"},
+		Keep: 7 * day, BaseEvery: day, CheckEvery: 20 * time.Hour, Merges: true, SpoolMax: 4 << 30,
+		Commands:    follow.Commands{Flushes: []string{"FLUSHALL", "FLUSHDB"}},
 		SpoolFolder: cmp.Or(os.Getenv("TMPDIR"), "/var/tmp"), // /tmp is often in memory.
 	}}
 }
@@ -67,18 +68,9 @@ func option(name, value, text string, set func(*settings, string) error) options
 }
 
 func duration(field func(*settings) *time.Duration) func(*settings, string) error {
-	return func(s *settings, text string) error {
-		d, err := time.ParseDuration(text)
-		if days, ok := strings.CutSuffix(text, "d"); ok {
-			var n uint64
-			n, err = strconv.ParseUint(days, 10, 16)
-			d = time.Duration(n) * day
-		}
-		if err != nil || d < time.Second {
-			return fmt.Errorf("%q is no duration such as 7d, 12h or 30m", text)
-		}
-		*field(s) = d
-		return nil
+	return func(s *settings, text string) (err error) {
+		*field(s), err = parseDuration(text)
+		return err
 	}
 }
 
@@ -87,20 +79,30 @@ func runOptions() options.Table[settings] {
 		{Text: "Archiving"},
 		option("--to", "<place>", "A folder, or s3://bucket/prefix.",
 			options.Text(func(s *settings) *string { return &s.place })),
-		option("--keep", "<duration>", "How much of the past stays restorable (7d).",
-			duration(func(s *settings) *time.Duration { return &s.following.Keep })),
+		option("--keep", "<duration>", "How much of the past stays restorable (7d, or what the archive has if that is more).",
+			func(s *settings, value string) (err error) {
+				if !strings.HasSuffix(value, "m") { // That may have been meant as months.
+					s.following.Shortening = follow.ShortensAlone
+				}
+				s.following.Keep, err = parseDuration(value)
+				return err
+			}),
+		{Names: "--shorten", Text: "Apply --keep even if another archiver has kept more.",
+			Set: options.Switch(func(s *settings) { s.shortens = true })},
 		option("--base-every", "<duration>", "The longest time between two snapshots (1d).",
 			duration(func(s *settings) *time.Duration { return &s.following.BaseEvery })),
 		option("--recipient", "<key|file>", "Encrypt to this public key of age, or to those in a file. It may be repeated.",
 			func(s *settings, value string) error { return s.following.Recipients.Add(value) }),
+		{Names: "--no-encryption", Text: "Store the data in the clear, although the archive has been encrypted.",
+			Set: options.Switch(func(s *settings) { s.following.AllowsPlain = true })},
+		option("--check-every", "<duration>", "How often all that is kept is read back (20h).",
+			duration(func(s *settings) *time.Duration { return &s.following.CheckEvery })),
+		{Names: "--no-merge", Text: "Store each segment as an object of its own, which release 0.8.0 can read.",
+			Set: options.Switch(func(s *settings) { s.following.Merges = false })},
 		option("--spool-max", "<size>", "How much may wait in the spool while the place is down (4gb).",
-			func(s *settings, value string) error {
-				n, ok := configs.ParseMemory(value)
-				if !ok || n < 1<<20 || n > math.MaxInt64 {
-					return fmt.Errorf("%q is no size of at least 1mb", value)
-				}
-				s.following.SpoolMax = int64(n)
-				return nil
+			func(s *settings, value string) (err error) {
+				s.following.SpoolMax, err = parseSize(value)
+				return err
 			}),
 	}
 }
@@ -115,11 +117,21 @@ func renameOptions() options.Table[settings] {
 					return errors.New("it takes OLD=NEW, such as FLUSHALL=wipe")
 				}
 				s.reader.Renames = append(s.reader.Renames, configs.Rename{From: from, To: to})
-				if slices.Contains(s.following.Flushes, strings.ToUpper(from)) {
-					s.following.Flushes = append(s.following.Flushes, to)
+				if names := &s.following.Commands; slices.Contains(names.Flushes, strings.ToUpper(from)) {
+					names.Flushes = append(names.Flushes, to)
 				}
 				return nil
 			}),
+	}
+}
+
+func replayOptions() options.Table[settings] {
+	return options.Table[settings]{
+		{Text: "Replaying"},
+		{Names: "--skip-modules", Text: "Leave out the commands and values of C modules, which cannot be restored.",
+			Set: options.Switch(func(s *settings) { s.reader.SkipsUnknown = true })},
+		{Names: "--use-all-memory", Text: "Go on even if that leaves a server on this machine short of memory.",
+			Set: options.Switch(func(s *settings) { s.usesAllMemory = true })},
 	}
 }
 
@@ -138,6 +150,8 @@ func bucketOptions() options.Table[settings] {
 			options.Text(func(s *settings) *string { return &s.bucket.Endpoint })),
 		option("--s3-region", "<name>", "The bucket's region (AWS_REGION).",
 			options.Text(func(s *settings) *string { return &s.bucket.Region })),
+		option("--s3-addressing", "<path|virtual>", "Where requests have the bucket's name (AWS_S3_ADDRESSING_STYLE).",
+			options.Text(func(s *settings) *string { return &s.bucket.Addressing })),
 		option("--s3-credentials", "<file>", "A file like ~/.aws/credentials, instead of AWS_ACCESS_KEY_ID and "+
 			"AWS_SECRET_ACCESS_KEY.", options.Text(func(s *settings) *string { return &s.bucket.CredentialsFile })),
 		{Names: "--s3-instance-credentials", Text: "Ask the cloud for the credentials of this machine or pod.",
@@ -173,6 +187,8 @@ func sourceOptions() options.Table[settings] {
 				s.request.Chains = append(s.request.Chains, value)
 				return nil
 			}),
+		option("--fleet", "<name>", "Only the chains of the primary with this name, and of its cluster.",
+			options.Text(func(s *settings) *string { return &s.request.Fleet })),
 		option("--shard", "<name>", "Only this shard of a strict cluster.", func(s *settings, value string) error {
 			s.request.Shard, s.passed = value, append(s.passed, "--shard="+value)
 			return nil
@@ -191,6 +207,8 @@ func stateOptions() options.Table[settings] {
 				}
 				return err
 			}),
+		{Names: "--later", Text: "The second time that --at has come, if the primary's clock has stepped back.",
+			Set: options.Switch(func(s *settings) { s.request.Later = true })},
 		option("--before-flush", "<last|id>", "The moment before a FLUSHALL or FLUSHDB that list shows.",
 			options.Text(func(s *settings) *string { return &s.request.Flush })),
 		option("--keys", "<glob>", "Only the keys that match.", func(s *settings, value string) error {

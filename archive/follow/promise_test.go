@@ -1,0 +1,290 @@
+package follow
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"valkey/archive/object"
+	"valkey/archive/replay"
+	"valkey/protocol/archival"
+)
+
+func newMemory() *memory { return &memory{objects: map[string][]byte{}} }
+
+// newSite returns a sound archive in one of the forms that it can have, perhaps beside another fleet's.
+func newSite(t *testing.T, seed uint64, last int, extra map[int]string) *world {
+	t.Helper()
+	w := newWorld(t, seed, newMemory(), fleetName).run(0, last, extra)
+	if w.random.IntN(2) == 0 {
+		w.place.keepsForever = w.random.IntN(4) == 0
+		if err := w.merge(); (err != nil) != w.place.keepsForever {
+			t.Fatalf("the merge gives %v", err)
+		}
+		w.place.keepsForever = false
+	}
+	if w.random.IntN(4) == 0 {
+		newWorld(t, seed+1000, w.place, "other").run(0, 1, nil)
+		for _, name := range w.place.names("other-") {
+			w.place.objects[name] = nil
+		}
+	}
+	return w
+}
+
+// harms are what can happen to an object.
+var harms = []func(w *world, name string){
+	func(w *world, name string) { delete(w.place.objects, name) },
+	func(w *world, name string) { w.place.objects[name] = nil },
+	func(w *world, name string) { w.place.objects[name] = []byte{} },
+	func(w *world, name string) {
+		w.place.objects[name] = w.place.objects[name][:w.random.IntN(len(w.place.objects[name]))]
+	},
+	func(w *world, name string) {
+		w.place.objects[name][w.random.IntN(len(w.place.objects[name]))] ^= 1 << w.random.IntN(8)
+	},
+	func(w *world, name string) { w.place.objects[name] = append(w.place.objects[name], "appended"...) },
+	func(w *world, name string) { // A copy has gone wrong.
+		others := slices.DeleteFunc(w.place.names(w.chain.name+"/log/"), func(n string) bool { return n == name })
+		w.place.objects[name] = w.place.objects[others[w.random.IntN(len(others))]]
+	},
+	func(w *world, name string) { // Its folder is gone.
+		for _, other := range w.place.names(name[:strings.LastIndex(name, "/")]) {
+			delete(w.place.objects, other)
+		}
+	},
+}
+
+// brokenSite returns an archive that is broken in a way which depends on the seed, with its last step and the harm.
+func brokenSite(t *testing.T, seed uint64) (w *world, last int, harm string) {
+	t.Helper()
+	switch kind := int(seed % 40); kind {
+	case 0:
+		return newSite(t, seed, 2*lastStep, nil), 2 * lastStep, "overdue bases"
+	case 1:
+		extra := map[int]string{lastStep - int(seed/40%4): "TS.ADD series 1"}
+		return newSite(t, seed, lastStep, extra), lastStep, "an unknown command"
+	default:
+		w = newSite(t, seed, lastStep, nil)
+		part := []string{".rdb", ".json", ".acl", "/log/", "/log/"}[kind%5]
+		names := slices.DeleteFunc(w.place.names(part), func(n string) bool { return strings.HasPrefix(n, "other-") })
+		name := names[w.random.IntN(len(names))]
+		harms[kind/5](w, name)
+		return w, lastStep, fmt.Sprintf("harm %d to %s", kind/5, name)
+	}
+}
+
+// pastSteps returns steps that between them need every object, from the first base that still has a description on.
+func (w *world) pastSteps() (steps []int) {
+	for step := 0; step < lastStep; step += baseSteps {
+		if len(steps) > 0 || len(w.place.names(fmt.Sprintf("-%d-%016x.json", secondOf(step), 0))) > w.others(step) {
+			steps = append(steps, min(step+baseSteps-1, lastStep-1))
+		}
+	}
+	return steps
+}
+
+// others counts the other fleet's descriptions of a step.
+func (w *world) others(step int) int {
+	if step == 0 && len(w.place.names("other-")) > 0 {
+		return 1
+	}
+	return 0
+}
+
+func TestGreenIsNeverFollowedByAFailure(t *testing.T) {
+	t.Parallel()
+	const ways = 200
+	alarms := 0
+	for seed := range uint64(ways) {
+		w, last, harm := brokenSite(t, seed)
+		verdict, unsound := w.verdict(), w.verify()
+		if verdict.IsFound() {
+			alarms++
+		}
+		complain := func(what string, got restored, err error) {
+			t.Errorf("seed %d, %s: the archiver says %s, and verify %v, but %s gives %+v: %v", seed, harm, verdict, unsound,
+				what, got, err)
+		}
+		got, err := w.restore(replay.Request{Fleet: fleetName})
+		isPresent := err == nil && got.step == last && got.users == usersOf(min(last, lastStep))
+		// Only the archiver knows of objects that are gone without a trace, so verify promises the second that it names.
+		if !isPresent && (verdict == archival.None || verdict == archival.PastDamaged) || err != nil && unsound == nil {
+			complain("the newest second", got, err)
+		}
+		if last != lastStep && (verdict != archival.OldBase || unsound == nil) {
+			complain("an overdue base", got, err)
+		}
+		for _, step := range w.pastSteps() {
+			if unsound == nil && secondOf(step) > got.second {
+				break
+			}
+			past, err := w.restore(replay.Request{Fleet: fleetName, At: secondOf(step)})
+			if err != nil && (verdict == archival.None || unsound == nil) || err == nil && past.step != step {
+				complain(fmt.Sprint("step ", step), past, err)
+			}
+		}
+	}
+	if alarms < ways*2/3 {
+		t.Errorf("only %d of the ways have raised an alarm, so most harm nothing", alarms)
+	}
+}
+
+func TestSoundArchiveRaisesNoAlarm(t *testing.T) {
+	t.Parallel()
+	for seed := range uint64(24) {
+		w := newSite(t, seed, lastStep, nil)
+		if seed%3 == 0 {
+			w.keeper.keepSeconds = baseSteps * stepSeconds
+			w.verdict() // The first base expires.
+		}
+		if verdict, err := w.verdict(), w.verify(); verdict != archival.None || err != nil {
+			t.Fatalf("seed %d: the archiver says %s, and verify %v", seed, verdict, err)
+		}
+		if w.chain.progress.needsRepair.Load() || w.chain.health.verdict().ProvenAge == archival.NeverProven {
+			t.Errorf("seed %d: the archive is not proven, or gets a needless base", seed)
+		}
+		step := baseSteps + w.random.IntN(lastStep-baseSteps)
+		got, err := w.restore(replay.Request{Fleet: fleetName, At: secondOf(step) + w.random.Int64N(stepSeconds)})
+		if err != nil || got.step != step || got.users != usersOf(step) {
+			t.Errorf("seed %d: step %d gives %+v: %v", seed, step, got, err)
+		}
+	}
+}
+
+func TestDamageOnTheWayToThePresentAsksForABase(t *testing.T) {
+	t.Parallel()
+	for _, part := range []string{".rdb", ".json", "/log/"} {
+		w := newWorld(t, 1, newMemory(), fleetName).run(0, lastStep, nil)
+		harms[3](w, slices.Max(w.place.names(part)))
+		w.verdict()
+		if !w.chain.progress.needsRepair.Load() {
+			t.Errorf("damage to the last %s asks for no base", part)
+		}
+	}
+}
+
+func TestMergedHoursKeepEachSecondAndFlush(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, 2, newMemory(), fleetName)
+	w.Commands.Flushes = []string{"FLUSHDB"}
+	w.run(0, 4, nil).follow(wire("SELECT 1", "FLUSHDB", "SELECT 0"))
+	w.run(5, lastStep, nil)
+	list := func() string {
+		r, out := w.reader(replay.Request{})
+		must(t, r.List(t.Context(), replay.Request{}))
+		return out.String()
+	}
+	lastHour := "/log/" + object.Hour(secondOf(2*baseSteps))
+	before, loose, newest := list(), len(w.place.names("/log/")), w.place.names(lastHour)
+	must(t, w.merge())
+	if after, left := list(), w.place.names("/log/"); after != before || !strings.Contains(after, "flush") ||
+		len(left) > loose/2 || !slices.Equal(newest, w.place.names(lastHour)) {
+		t.Errorf("%d objects have become %q, and\n%s has become\n%s", loose, left, before, after)
+	}
+	for step := range lastStep {
+		if got, err := w.restore(replay.Request{At: secondOf(step)}); err != nil || got.step != step {
+			t.Errorf("step %d gives %+v: %v", step, got, err)
+		}
+	}
+	if got, err := w.restore(replay.Request{Flush: "last"}); err != nil || got.step != 4 {
+		t.Errorf("before the flush is %+v: %v", got, err)
+	}
+}
+
+func TestRestoreOutlastsAMerge(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, 3, newMemory(), fleetName).run(0, lastStep, nil)
+	w.place.beforeGet = func(name string) {
+		if strings.HasSuffix(name, ".rdb.zst") { // The plan is made by now.
+			w.place.beforeGet = nil
+			must(t, w.merge())
+		}
+	}
+	if got, err := w.restore(replay.Request{At: secondOf(baseSteps - 1)}); err != nil || got.step != baseSteps-1 {
+		t.Errorf("it gives %+v: %v", got, err)
+	}
+}
+
+func TestSegmentsStayIfTheirBundleIsDamaged(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, 4, newMemory(), fleetName).run(0, lastStep, nil)
+	before := w.place.names("/log/")
+	w.settle = func() {
+		for _, name := range w.place.names(".bundle") {
+			if !slices.Contains(before, name) {
+				harms[4](w, name)
+			}
+		}
+	}
+	if err := w.merge(); err == nil {
+		t.Error("the merge has not noticed")
+	}
+	if got, err := w.restore(replay.Request{At: secondOf(baseSteps - 1)}); err != nil || got.step != baseSteps-1 {
+		t.Errorf("it gives %+v: %v", got, err)
+	}
+}
+
+func TestOtherKeysCanBeRestoredBesideAModule(t *testing.T) {
+	t.Parallel()
+	// The key "m" has a value of a module's type, which consists of one number.
+	const moduleValue = "\x07\x01m\x81\xb5\xeb\x2d\xff\xfa\xdd\x6c\x01\x02\x05\x00"
+	for value, command := range map[string]string{moduleValue: "", "": "TS.ADD m"} {
+		w := newWorld(t, 8, newMemory(), fleetName)
+		w.extraValue = value
+		w.run(0, 3, map[int]string{2: command})
+		if _, err := w.restore(replay.Request{}); err == nil || !strings.Contains(err.Error(), "--skip-modules") {
+			t.Errorf("%q%s gives %v", value, command, err)
+		}
+		w.skipsUnknown = true
+		if got, err := w.restore(replay.Request{}); err != nil || got.step != 3 {
+			t.Errorf("without %q%s, it gives %+v: %v", value, command, got, err)
+		}
+	}
+}
+
+func TestTimeNeverChoosesTheFleet(t *testing.T) {
+	t.Parallel()
+	for name, foreign := range map[string][]string{fleetName: nil, "staging": {"staging"}} {
+		w := newWorld(t, 5, newMemory(), fleetName).run(0, 2, nil)
+		other := newWorld(t, 6, w.place, name).run(0, 4, nil)
+		w.keys = append(w.keys, other.keys...)
+		if got, err := w.restore(replay.Request{At: secondOf(4)}); err == nil || strings.Count(err.Error(), "--chain") != 2 {
+			t.Errorf("beside %s, it gives %+v: %v", name, got, err)
+		}
+		if got, err := w.restore(replay.Request{At: secondOf(4), Foreign: foreign}); err == nil {
+			t.Errorf("beside the foreign %s, it gives %+v", name, got)
+		}
+		if got, err := w.restore(replay.Request{Foreign: foreign}); foreign != nil && (err != nil || got.step != 2) {
+			t.Errorf("the fleet's own end is %+v: %v", got, err)
+		}
+		if got, err := w.restore(replay.Request{Chains: []string{other.chain.name}, Foreign: foreign}); got.step != 4 {
+			t.Errorf("the chain of %s gives %+v: %v", name, got, err)
+		}
+	}
+}
+
+func TestSecondsOfAClockThatSteppedBackCanBeRestored(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, 7, newMemory(), fleetName).run(0, 0, nil)
+	stream := stamp(firstSecond+2) + stamp(firstSecond+3)
+	for second := int64(firstSecond - 2); second <= firstSecond+4; second++ {
+		stream += stamp(second) + wire(fmt.Sprintf("SET late:%d v", second))
+	}
+	w.follow(stream)
+	w.upload()
+	for _, c := range []struct {
+		want replay.Request
+		step int
+	}{
+		{replay.Request{At: firstSecond - 1}, 2},
+		{replay.Request{At: firstSecond + 1}, 0},
+		{replay.Request{At: firstSecond + 1, Later: true}, 4},
+		{replay.Request{At: firstSecond + 3}, 6},
+	} {
+		if got, err := w.restore(c.want); err != nil || got.step != c.step || got.second != c.want.At {
+			t.Errorf("%+v gives %+v: %v", c.want, got, err)
+		}
+	}
+}

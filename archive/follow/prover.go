@@ -1,0 +1,149 @@
+package follow
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"valkey/archive/catalog"
+)
+
+const (
+	// The newest stretch is read again before Options.CheckEvery while that is cheap: after a second for each of its
+	// objects and each cheapBytes, but not within rereadPauseMin.
+	cheapBytes     = 4 << 10
+	rereadPauseMin = 30 * time.Second
+
+	// settleTime is more than the minute for which NFS may serve an old listing.
+	settleTime = 90 * time.Second
+	// failurePauseMax is the longest wait after a failure to read back or to merge.
+	failurePauseMax = time.Hour
+)
+
+// prover does the slow work on a chain and its ancestors: it reads back what is kept, and merges past hours.
+type prover struct {
+	*keeper
+	// merged has the hours that need no more work.
+	merged           map[chainHour]bool
+	reading, merging trouble
+	mergeAt          time.Time
+}
+
+type chainHour struct{ chain, hour string }
+
+func newProver(k *keeper) *prover {
+	return &prover{
+		keeper: k, merged: map[chainHour]bool{},
+		reading: trouble{log: k.log, what: "Reading the archive back"},
+		merging: trouble{log: k.log, what: "Merging segments"},
+	}
+}
+
+func (p *prover) run(ctx context.Context) {
+	var seen *catalog.Base
+	var dueAt time.Time
+	for ; ctx.Err() == nil; pause(ctx, keeperTick) {
+		base := p.progress.base.Load()
+		if base == nil || base == seen && time.Now().Before(dueAt) {
+			continue
+		}
+		var err error
+		seen = base
+		dueAt, err = p.step(ctx)
+		p.reading.note(err)
+		if err != nil {
+			dueAt = p.reading.nextAttempt()
+		}
+		p.health.cannotRead.Store(err != nil && time.Since(p.reading.since) > graceMax)
+	}
+}
+
+// nextAttempt returns when a costly activity that has failed is repeated.
+func (t *trouble) nextAttempt() time.Time {
+	return time.Now().Add(min(5*retryPause+time.Since(t.since), failurePauseMax))
+}
+
+// step reads back the newest stretch that is due, and merges one hour. It returns when there is more to do.
+func (p *prover) step(ctx context.Context) (dueAt time.Time, err error) {
+	dueAt = time.Now().Add(failurePauseMax)
+	kept, err := p.window(ctx)
+	if err != nil {
+		return dueAt, err
+	}
+	checker := catalog.Checker{Pace: func(bytes int) { p.pace(ctx, bytes) }, Checksum: p.sums.of}
+	added := map[stretchID]proof{}
+	for i, s := range kept {
+		if !time.Now().Before(p.dueAt(s, i == 0)) {
+			began := time.Now()
+			found, err := checker.ReadBack(ctx, s)
+			if err == nil && len(found.Faults) > 0 { // The stretch may have expired meanwhile.
+				kept, err = p.window(ctx)
+			}
+			if err != nil {
+				return dueAt, err
+			}
+			added[idOf(s)] = proof{found, began}
+			break
+		}
+	}
+	if p.health.update(added, kept) {
+		p.progress.wantsAudit.Store(true)
+	}
+	for i, s := range kept {
+		dueAt = earlier(dueAt, p.dueAt(s, i == 0))
+	}
+	if p.Merges && p.mergeOne(ctx, kept, checker) {
+		dueAt = earlier(dueAt, p.mergeAt)
+	}
+	return dueAt, nil
+}
+
+func (p *prover) window(ctx context.Context) (kept []catalog.Stretch, err error) {
+	_, c, err := p.open(ctx)
+	if c != nil {
+		kept, _ = c.Window(p.keepSeconds)
+	}
+	return kept, err
+}
+
+func earlier(a, b time.Time) time.Time { return slices.MinFunc([]time.Time{a, b}, time.Time.Compare) }
+
+func (p *prover) dueAt(s catalog.Stretch, isNewest bool) time.Time {
+	last, wait := p.health.proofOf(s), p.CheckEvery
+	if isNewest {
+		wait = min(wait, max(time.Duration(last.Objects+last.Bytes/cheapBytes)*time.Second, rereadPauseMin))
+	}
+	return last.at.Add(wait)
+}
+
+// mergeOne merges the newest hour that may need it, and reports whether there was one.
+func (p *prover) mergeOne(ctx context.Context, kept []catalog.Stretch, checker catalog.Checker) bool {
+	m := catalog.Merger{Checker: checker, Writer: p.id, Settle: func() { pause(ctx, settleTime) }}
+	done := map[chainHour]bool{} // This forgets the hours that have expired.
+	for _, s := range kept {
+		for _, hour := range slices.Backward(s.PastHours()) {
+			key := chainHour{s.Chain.Name, hour}
+			done[key] = true
+			if p.merged[key] {
+				continue
+			}
+			if time.Now().Before(p.mergeAt) {
+				return true
+			}
+			deleted, err := m.Merge(ctx, s.Chain, hour)
+			p.merging.note(err)
+			// No later hour is begun after a refusal, so a place that forbids deletion stores only one twice.
+			if _, isFaulty := errors.AsType[*catalog.ObjectError](err); err != nil && !isFaulty {
+				p.mergeAt = p.merging.nextAttempt()
+				return true
+			}
+			p.merged[key] = true
+			if deleted > 0 {
+				return true
+			}
+		}
+	}
+	p.merged = done
+	return false
+}

@@ -1,0 +1,131 @@
+package follow
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"valkey/archive/catalog"
+	"valkey/cli/report"
+	"valkey/cli/sentinels"
+)
+
+// This file finds what an archiver takes over from its predecessor: the chain, the encryption and the retention.
+
+// Shortening says when Options.Keep may replace a longer retention that the archive has.
+type Shortening uint8
+
+const (
+	// NeverShortens is for a Keep that the operator has not clearly asked for.
+	NeverShortens Shortening = iota
+	// ShortensAlone is for one that applies unless this archiver has stood by for another, whose options may be newer.
+	ShortensAlone
+	// AlwaysShortens is for one that the operator insists on.
+	AlwaysShortens
+)
+
+var errWouldBePlain = errors.New("the archive is encrypted, and this archiver has no --recipient. Add that, or add " +
+	"--no-encryption to store the data in the clear from now on")
+
+// takeOver continues the longest chain whose end the primary's data includes, if there is one. histories is as
+// object.Description.Includes.
+func (f *follower) takeOver(ctx context.Context, primary sentinels.Row, histories map[string]int64) error {
+	all, former, err := f.findFormer(ctx, primary, histories)
+	if err != nil {
+		return err
+	}
+	if f.keepSeconds, err = f.inherit(former); err != nil {
+		return err
+	}
+	var longest *catalog.Chain
+	for _, c := range all {
+		end, isIncluded := histories[c.Tail.History]
+		if isIncluded && c.Tail.End <= end && (longest == nil || c.Tail.End > longest.Tail.End) {
+			longest = c
+		}
+	}
+	if longest != nil {
+		f.setChain(f.newChain(longest.Name, longest.Tail))
+	} else if len(all) > 0 {
+		f.log.Warn().Int("chains", len(all)).Msg("The primary continues no chain in the archive, so a new one " +
+			"begins beside them. Those of other fleets never expire")
+	}
+	return nil
+}
+
+// findFormer returns the primary's chains, and the base whose settings are in force, or nil. That is the last of the
+// fleet's own past, or else of its cluster, or else of its name, as after the loss of all machines.
+func (f *follower) findFormer(
+	ctx context.Context, primary sentinels.Row, histories map[string]int64,
+) (named []*catalog.Chain, former *catalog.Base, err error) {
+	all, err := catalog.Open(ctx, f.Place, f.group.Name())
+	if err != nil {
+		return nil, nil, err
+	}
+	named = slices.Clone(all.Chains)
+	former = lastBase(named, func(c *catalog.Chain) bool {
+		_, hasTail := histories[c.Tail.History]
+		_, hasBase := histories[c.LastBase().History]
+		return hasTail || hasBase
+	})
+	if cluster := primary["shard_cluster"]; former == nil && cluster != "" {
+		if err := all.Add(ctx, func(string) bool { return true }); err != nil {
+			return nil, nil, err
+		}
+		former = lastBase(all.Chains, func(c *catalog.Chain) bool { return c.LastBase().Cluster == cluster })
+	}
+	return named, cmp.Or(former, lastBase(named, func(*catalog.Chain) bool { return true })), nil
+}
+
+func lastBase(chains []*catalog.Chain, counts func(*catalog.Chain) bool) (last *catalog.Base) {
+	for _, c := range chains {
+		if b := c.LastBase(); b != nil && counts(c) && (last == nil || b.Second > last.Second) {
+			last = b
+		}
+	}
+	return last
+}
+
+// inherit holds the options against the settings of the former base, and returns the retention that applies.
+func (f *follower) inherit(former *catalog.Base) (keepSeconds int64, err error) {
+	keepSeconds = seconds(f.Keep)
+	if former == nil {
+		return keepSeconds, nil
+	}
+	switch own := f.Recipients.Fingerprint(); {
+	case former.Recipients == "" || former.Recipients == own:
+	case own != "":
+		f.log.Warn().Msg("This archiver encrypts to other recipients than the last. Earlier times still need the old key")
+	case f.AllowsPlain:
+		f.log.Warn().Msg("The archive was encrypted. This archiver stores the data in the clear, as --no-encryption asks")
+	default:
+		return 0, errWouldBePlain
+	}
+	if former.KeepSeconds <= keepSeconds {
+		return keepSeconds, nil
+	}
+	log := f.log.With().Str("archive", sayDuration(time.Duration(former.KeepSeconds)*time.Second)).
+		Str("archiver", sayDuration(f.Keep)).Logger()
+	if f.Shortening == AlwaysShortens || f.Shortening == ShortensAlone && !f.standsBy {
+		log.Warn().Msg("This archiver shortens the retention, as --keep asks")
+		return keepSeconds, nil
+	}
+	log.Warn().Msg("The archive has a longer retention than this archiver, and keeps it. To shorten it, give --keep " +
+		"together with --shorten")
+	return former.KeepSeconds, nil
+}
+
+// sayDuration names the unit, since 6m may have been meant as months.
+func sayDuration(d time.Duration) string {
+	for _, u := range []struct {
+		name string
+		size time.Duration
+	}{{"day", 24 * time.Hour}, {"hour", time.Hour}, {"minute", time.Minute}} {
+		if d%u.size == 0 {
+			return report.Count(int64(d/u.size), u.name)
+		}
+	}
+	return report.Count(seconds(d), "second")
+}

@@ -1,0 +1,50 @@
+package follow
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"filippo.io/age"
+
+	"valkey/archive/object"
+)
+
+func TestSuccessorWeakensNothingByAccident(t *testing.T) {
+	t.Parallel()
+	key, err := age.GenerateHybridIdentity()
+	must(t, err)
+	keys, week := object.Recipients{key.Recipient()}, 7*24*time.Hour
+	for name, c := range map[string]struct {
+		options  Options
+		standsBy bool
+		// want is 0 for a refusal.
+		want time.Duration
+	}{
+		"no recipient":         {Options{Keep: week}, false, 0},
+		"--no-encryption":      {Options{Keep: week, AllowsPlain: true}, true, week},
+		"no --keep":            {Options{Keep: time.Hour, Recipients: keys}, false, week},
+		"--keep, alone":        {Options{Keep: time.Hour, Recipients: keys, Shortening: ShortensAlone}, false, time.Hour},
+		"--keep, as a standby": {Options{Keep: time.Hour, Recipients: keys, Shortening: ShortensAlone}, true, week},
+		"--shorten":            {Options{Keep: time.Hour, Recipients: keys, Shortening: AlwaysShortens}, true, time.Hour},
+		"a longer --keep":      {Options{Keep: 2 * week, Recipients: keys}, true, 2 * week},
+	} {
+		first := newWorld(t, 1, newMemory(), fleetName)
+		first.Recipients = keys
+		first.run(0, 1, nil)
+		// Another fleet of that name, which is in the clear, has a later base.
+		other := newWorld(t, 2, first.place, fleetName)
+		other.Recipients = nil
+		other.run(0, baseSteps, nil)
+
+		c.options.Group, c.options.Place = first.Group, first.place
+		next := newFollower(&archiver{Options: c.options}, fleetName)
+		next.standsBy = c.standsBy
+		last := first.chain.last
+		err := next.takeOver(t.Context(), nil, map[string]int64{last.History: last.End})
+		if errors.Is(err, errWouldBePlain) != (c.want == 0) || next.keepSeconds != seconds(c.want) ||
+			err == nil && next.chain.name != first.chain.name {
+			t.Errorf("%s: it keeps %d s: %v", name, next.keepSeconds, err)
+		}
+	}
+}
