@@ -81,6 +81,21 @@ const withoutArchiver = repack + `
 find "$1/valkey-tools" -name '*valkey-archive*' -delete
 dpkg-deb -Znone -b "$1/valkey-tools" "$1"`
 
+// startsAfterALateMount puts the archive's folder on a mount that fails when the archiver starts, and works later.
+func (s *site) startsAfterALateMount(h host) {
+	s.t.Helper()
+	const fstab = `/srv/late /var/lib/our\040archive none bind,nofail,x-systemd.requires=file-server.service`
+	h.run(`systemctl stop ` + archiveUnit + `; mv '/var/lib/our archive' /srv/late; mkdir '/var/lib/our archive'
+printf '[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=test -e /srv/up\n' \
+	>/etc/systemd/system/file-server.service
+printf '%s\n' '` + fstab + `' >>/etc/fstab; systemctl daemon-reload; ! systemctl start ` + archiveUnit)
+	h.run("touch /srv/up")
+	await(s.t, time.Minute, "the archiver runs", func() bool {
+		return strings.TrimSpace(h.run("systemctl show -P SubState "+archiveUnit)) == "running"
+	})
+	h.want("mountpoint '/var/lib/our archive'", "/var/lib/our archive is a mountpoint")
+}
+
 func TestRoleArchives(t *testing.T) {
 	s, ca := newSite(t), newAuthority(t)
 	ca.issue(testenv.Identity{Names: s.nameHosts()})
@@ -106,6 +121,7 @@ func TestRoleArchives(t *testing.T) {
 	s.wantOnAll("OK", "acl", "setuser", "default", "resetpass", ">"+s.password)
 	l.failOver()
 	s.wantRestorable("in a folder")
+	s.startsAfterALateMount(s.hosts[1])
 
 	s.vars.Archive = ""
 	s.apply("switching off", true)
@@ -122,11 +138,15 @@ func TestRoleArchives(t *testing.T) {
 
 func TestChartRendersAnArchive(t *testing.T) {
 	tools := buildChartTools(t)
-	const folder = "exactlyOnce: true\narchive: {to: /archive/db, existingClaim: nfs, recipient: age1x, keep: 30d}"
+	const folder = "exactlyOnce: true\narchive: {to: /archive/db, existingClaim: nfs, recipient: age1x, keep: 30d, " +
+		"existingServiceAccount: keeper}"
 	pod := tools.render(t, chartAuth+folder).find(t, "Deployment", "db-valkey-archive").Spec.Template
 	// The network policy admits pods by the two labels.
 	wantTexts(t, fmt.Sprint(pod), "app.kubernetes.io/instance:db", "app.kubernetes.io/name:valkey",
 		"--keep 30d --recipient age1x", "{archive /archive}", "{nfs}")
+	if out, _ := tools.template(chartAuth + folder); strings.Count(out, `serviceAccountName: "keeper"`) != 1 {
+		t.Errorf("the archivers do not have their service account to themselves:\n%s", out)
+	}
 	for values, cause := range map[string]string{
 		"archive: {to: /archive, existingClaim: nfs}": "needs strict",
 		"strict: true\narchive: {to: /archive}":       "archive.existingClaim",

@@ -43,7 +43,7 @@ func scrapes(t *testing.T) (all []string) {
 
 	testenv.Spawn(t, exec.Command(testenv.Ours.Tool(t, "valkey-archive"), "run", "--sentinel", f.Sentinels[0].Addr,
 		"--to", t.TempDir()))
-	all = append(all, await(t, next.URL("/metrics"), 200, "\nredis_archive_newest_time "))
+	all = append(all, await(t, next.URL("/metrics"), 200, "\nredis_archive_proven_age_seconds "))
 
 	frontHTTP := must(testenv.FreePort())
 	testenv.Spawn(t, exec.Command(testenv.Ours.Tool(t, "valkey-sentinel"), "front", "--name", ha.Name,

@@ -49,6 +49,21 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The archive of {{ $labels.instance }} lacks the last {{ $value | humanizeDuration }}"
+      - alert: ValkeyArchiveFaulty
+        expr: redis_archive_faults > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A restore from the archive of {{ $labels.instance }} would fail or be incomplete"
+          description: "valkey-cli's status names the fault."
+      - alert: ValkeyArchivePastDamaged
+        # It lasts until the damage expires, so it has a name of its own that can be silenced.
+        expr: redis_archive_past_faults > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Older objects in the archive of {{ $labels.instance }} are missing or damaged"
+          description: "valkey-archive verify lists the times that are left."
       - alert: ValkeyStrictModeOff
         # The series exists only in strict mode. The alert ends after a day, because the mode may be off on purpose.
         expr: >-

@@ -89,6 +89,8 @@ archive:
   existingSecret: ""
   # Asks the cloud for the credentials of the service account or node, in place of those keys.
   instanceCredentials: false
+  # A service account for the archivers alone. Without it, all pods of the release get their rights to the bucket.
+  existingServiceAccount: ""
   # More than one replica needs ReadWriteMany.
   existingClaim: ""
   # One works, and the others stand by.

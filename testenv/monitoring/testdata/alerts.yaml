@@ -36,6 +36,9 @@ tests:
       - {series: 'redis_instance_info{job="v",instance="idle",role="master"}', values: 1x11}
       - {series: 'redis_archive_age_seconds{job="v",instance="cut-off"}', values: 0+60x11}
       - {series: 'redis_instance_info{job="v",instance="cut-off",role="slave"}', values: 1x11}
+      - {series: 'redis_archive_faults{job="v",instance="broken"}', values: 1x11}
+      - {series: 'redis_archive_faults{job="v",instance="idle"}', values: 0x11}
+      - {series: 'redis_archive_past_faults{job="v",instance="healed"}', values: 1x11}
       - {series: 'redis_set_aside_items{job="v",instance="keeper"}', values: 2x11}
       - {series: 'redis_set_aside_items{job="v",instance="cache"}', values: 0x11}
       - {series: 'redis_set_aside_blocks_sync{job="v",instance="refuses"}', values: 1x11}
@@ -58,6 +61,8 @@ tests:
           - {labels: '{alertname="ValkeyNoFailoverPossible",master_name="exposed"}', value: 1}
           - {labels: '{alertname="ValkeyFailoverAtRisk",master_name="risky"}', value: 1}
           - {labels: '{alertname="ValkeyArchiveStale",instance="unarchived"}', value: 1}
+          - {labels: '{alertname="ValkeyArchiveFaulty",instance="broken"}', value: 1}
+          - {labels: '{alertname="ValkeyArchivePastDamaged",instance="healed"}', value: 1}
           - {labels: '{alertname="ValkeyBackupStale",master_name="unsaved"}', value: 1}
           - {labels: '{alertname="ValkeyFailoverPaused",master_name="paused"}', value: 1}
           - {labels: '{alertname="ValkeyRefusingCommands",instance="no-memory"}', value: 1}

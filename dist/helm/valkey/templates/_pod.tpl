@@ -36,7 +36,7 @@ imagePullSecrets:
 {{- $root := first . -}}
 {{- $all := $root.Values -}}
 {{- $own := get $all (last .) -}}
-serviceAccountName: {{ include "valkey.serviceAccount" $root | quote }}
+serviceAccountName: {{ $own.existingServiceAccount | default (include "valkey.serviceAccount" $root) | quote }}
 {{ include "valkey.podBasics" . }}
 {{ include "valkey.placement" . }}
 volumes:

@@ -35,6 +35,7 @@ spec:
           env:
             - {name: ARCHIVE, value: {{ quote $own.to }}}
             - {name: INSTANCE_CREDENTIALS, value: {{ $own.instanceCredentials | default false | quote }}}
+            - {name: VALKEY_ARCHIVE_SHORTEN, value: "yes"}
             - {name: TMPDIR, value: /spool}
           {{- with $own.existingSecret }}
           envFrom:

@@ -55,10 +55,10 @@ valkey_archive: ""
 valkey_archive_environment: {}
 # Asks the cloud for the machine's credentials, in place of those keys.
 valkey_archive_instance_credentials: false
-# A public key of age ("age1..."), for which the archive is encrypted.
+# A public key of age ("age1..."), or a list of them, for which the archive is encrypted.
 valkey_archive_recipient: ""
 valkey_archive_keep: 7d
-# More options of valkey-archive run, such as "--base-every 6h".
+# More options of valkey-archive run, such as "--base-every 6h", or a list of them.
 valkey_archive_options: ""
 
 # When each machine backs the fleet up, as a time of systemd in quotes: "daily", "03:00". Empty means never.

@@ -29,12 +29,16 @@ echo "usage: fleet-archive list|verify|dump|restore|forget [OPTION...]" >&2
 exit 2
 """
 
-FOLDER_TEXT = """[Unit]
-RequiresMountsFor="{folder}"
-
-[Service]
+# Restart= does not cover a dependency that has failed, but it does cover this command. So each attempt tries the mount.
+FOLDER_TEXT = r"""[Service]
+ExecStartPre=+systemd-run --quiet --collect "--property=RequiresMountsFor=\"{argument}\"" /bin/true
 ReadWritePaths="{folder}"
 """
+
+
+def words(value):
+    """Returns the items of a YAML list, or else the value as the only one."""
+    return [str(item) for item in (value if isinstance(value, list) else [value]) if item not in (None, "")]
 
 
 class Archiver:
@@ -46,7 +50,8 @@ class Archiver:
         self.place = str(place or "")
         self.variables = {name: str(value) for name, value in (environment or {}).items()}
         self.access = ["--s3-instance-credentials"] if instance else []
-        self.options = ["--keep", str(keep), *(["--recipient", recipient] if recipient else []), options or ""]
+        self.options = ["--keep", str(keep).replace(" ", ""), *(f"--recipient {key}" for key in words(recipient)),
+                        " ".join(words(options))]
         self.unit = f"valkey-archive@{fleet.name}.service"
         self.environment = f"/etc/valkey/archive-{fleet.name}.env"
         self.drop_in = f"/etc/systemd/system/{self.unit}.d/00-folder.conf"
@@ -75,13 +80,14 @@ class Archiver:
         files = {
             # With the digest, new certificates change the file and so restart the service.
             self.environment: conffile.environment(PLACE=self.place, OPTIONS=" ".join(options),
-                                                   CERTIFICATES=self.certificates, **variables),
+                                                   CERTIFICATES=self.certificates, VALKEY_ARCHIVE_SHORTEN="yes",
+                                                   **variables),
             COMMAND: COMMAND_TEXT.format(variables=shlex.join(f"{name}={value}" for name, value in variables.items()),
                                          program=PROGRAM, source=shlex.join(["--from", self.place, *self.access]),
                                          fleet=shlex.join(self.fleet.cli_options())),
         }
         if self.is_folder():
-            files[self.drop_in] = FOLDER_TEXT.format(folder=self.place)
+            files[self.drop_in] = FOLDER_TEXT.format(folder=self.place, argument=self.place.replace("$", "$$"))
         return files
 
     def installed_files(self):
