@@ -30,6 +30,9 @@ type Batch struct {
 	args     [][]byte
 }
 
+// Size returns the bytes of memory that the batch holds.
+func (b *Batch) Size() int { return cap(b.buf) }
+
 // Timestamp is an annotation with the time of the commands that follow it.
 type Timestamp struct {
 	Unix int64

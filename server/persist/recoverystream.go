@@ -18,7 +18,7 @@ type Stream interface {
 
 func (c *Recoverer) replayStream(want Recovery, skipper *skipper) (*authorship, error) {
 	a := newAuthorship(c.config, func(bool) aof.Authors { return aof.Authors{{Author: aof.Summing}} })
-	r := &replay{replayer: c.replayer, locked: c.Hold, authorship: a}
+	r := &replay{replayer: c.replayer, locked: c.Hold, authorship: a, isFrugal: true}
 	if want.Sifts {
 		r.sieve = &sieve{keys: want.Keys, catalog: &c.engine.Cmds.Shared().Catalog}
 	}

@@ -45,6 +45,8 @@ type replay struct {
 	authorship *authorship
 	// sieve is nil unless only some keys are replayed.
 	sieve *sieve
+	// isFrugal gives up reading ahead of large commands, to save memory.
+	isFrugal bool
 	// skipper is nil unless what a replay does not know is left out.
 	skipper *skipper
 
@@ -86,6 +88,8 @@ const (
 	replayCommands = 512
 	// replayBatches is how many batches are read ahead of their execution.
 	replayBatches = 2
+	// frugalBatchBytes is the size of a batch beyond which a frugal replay does not read ahead.
+	frugalBatchBytes = 8 << 20
 	// tailMax is how many bytes may follow the AOF's last recorded replication position if replication is still to resume
 	// without a full sync.
 	tailMax = 1 << 20
@@ -277,7 +281,7 @@ func (r *replay) commands(file string, next func(*aof.Batch) error, offset int64
 	full, free := make(chan decoded, replayBatches), make(chan *aof.Batch, replayBatches+2)
 	quit := make(chan struct{})
 	// The goroutine ends at the end of this AOF file or when quit is closed, and the deferred function waits for it.
-	go decode(next, full, free, quit)
+	go decode(next, full, free, quit, r.isFrugal)
 	defer func() {
 		close(quit)
 		for range full { // Wait until decode has closed the channel.
@@ -343,15 +347,28 @@ func (r *replay) commands(file string, next func(*aof.Batch) error, offset int64
 }
 
 // decode parses batches and sends them on full, until the part ends or quit is closed. It reuses the batches in free.
-func decode(next func(*aof.Batch) error, full chan<- decoded, free <-chan *aof.Batch, quit <-chan struct{}) {
+// If isFrugal is set, it waits for a large batch to come back, so that only one grows to that size.
+func decode(
+	next func(*aof.Batch) error, full chan<- decoded, free <-chan *aof.Batch, quit <-chan struct{}, isFrugal bool,
+) {
 	defer close(full)
-	for {
+	for last := new(aof.Batch); ; {
 		d := decoded{}
-		select {
-		case d.batch = <-free:
-		default:
-			d.batch = new(aof.Batch)
+		for isFrugal && last.Size() > frugalBatchBytes && d.batch != last {
+			select {
+			case d.batch = <-free:
+			case <-quit:
+				return
+			}
 		}
+		if d.batch == nil {
+			select {
+			case d.batch = <-free:
+			default:
+				d.batch = new(aof.Batch)
+			}
+		}
+		last = d.batch
 		d.err = next(d.batch)
 		select {
 		case full <- d:

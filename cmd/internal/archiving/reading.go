@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -19,6 +20,8 @@ import (
 	"valkey/cli/tasks"
 	"valkey/server/aof"
 )
+
+const readerGCPercent = 30
 
 // open completes s.reader.
 func (s *settings) open(ctx context.Context) error {
@@ -35,6 +38,9 @@ func (s *settings) open(ctx context.Context) error {
 	}
 	if !s.usesAllMemory {
 		s.reader.Guard = replay.NewGuard()
+	}
+	if os.Getenv("GOGC") == "" { // The heap has only buffers, which are cheap to collect and would otherwise double.
+		debug.SetGCPercent(readerGCPercent)
 	}
 	place.WaitOutOutages(p, tellOfWaits())
 	return unlessInterrupted(ctx, s.reader.Open(ctx, p, s.request))
