@@ -361,7 +361,7 @@ func Kinds() []*Kind {
 		SyncCopy, SyncOtherGroup, SyncListens, PrimaryIll, SyncDiskless,
 		ShardUnserved, ShardUnprotected, SlotsUnowned, SlotsContested, SlotsUnsettled, SlotsSuperseded,
 		ShardMisconfigured, BusGap, ShardUnwatched, OtherShard,
-		SetAside, CannotSetAside, MovingIn, OldServerWrites, OldSentinels,
+		SetAside, CannotSetAside, ArchiveTrouble, MovingIn, OldServerWrites, OldSentinels,
 		CertificateExpires, CertificateExpired, CannotLoad, OtherSettings, StaleLogin, ZoneRisk, NoNewLinks,
 		FewReplicas, PromotionRenamed, PromotionDenied, RehearsalFailed, WouldRefuseWrites, NeededReplica, MachineRisk,
 		OutOfSync,
