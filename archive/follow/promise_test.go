@@ -165,6 +165,15 @@ func TestDamageOnTheWayToThePresentAsksForABase(t *testing.T) {
 	}
 }
 
+func TestLostEndIsNoticed(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, 1, newMemory(), fleetName).run(0, 3, nil)
+	delete(w.place.objects, slices.Max(w.place.names("/log/")))
+	if got := w.verdict(); got != archival.Broken {
+		t.Errorf("the archiver says %s", got)
+	}
+}
+
 func TestMergedHoursKeepEachSecondAndFlush(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 2, newMemory(), fleetName)
