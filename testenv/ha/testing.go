@@ -107,6 +107,12 @@ func (c *StrictCluster) StartSpare(t testing.TB, name string) *Fleet {
 	f, err := c.addShard(name)
 	must(t, err)
 	must(t, f.StartServers(t.Context()))
+	for _, replica := range f.Servers[1:] { // The task refuses a server that is still loading its first sync.
+		testenv.Eventually(t, testenv.Patience, replica.Name+" having synchronized", func() bool {
+			info, err := Info(replica, "replication")
+			return err == nil && info["master_link_status"] == "up"
+		})
+	}
 	return f
 }
 
