@@ -17,8 +17,8 @@ import (
 const (
 	// downloadsAtOnce is how many pieces are on their way or in memory. It hides the latency of the place.
 	downloadsAtOnce = 32
-	// aheadBytesMax bounds their size. A piece of over half of it is not held in memory, but replayed as it arrives.
-	aheadBytesMax = 48 << 20
+	// aheadBytesMax bounds their size. A piece of over an eighth of it is not held in memory, but replayed as it arrives.
+	aheadBytesMax = 80 << 20
 )
 
 // stream downloads the objects of a plan. It implements persist.Stream.
@@ -118,7 +118,7 @@ func sizeOf(piece catalog.Piece) int64 { return min(piece.To-piece.From, aheadBy
 func (c *commands) begin(piece catalog.Piece) {
 	result := make(chan download, 1)
 	c.coming = append(c.coming, result)
-	isLarge := sizeOf(piece) > aheadBytesMax/2
+	isLarge := sizeOf(piece) > aheadBytesMax/8
 	c.aheadBytes += sizeOf(piece)
 	c.downloads.Go(func() { // The goroutine ends with its request, or with c.ctx.
 		if isLarge {
