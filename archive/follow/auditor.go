@@ -44,10 +44,11 @@ func (a *auditor) run(ctx context.Context) {
 	for ; ctx.Err() == nil; pause(ctx, keeperTick) {
 		switch base := a.progress.base.Load(); {
 		case a.progress.wantsAudit.Swap(false) || time.Now().After(auditAt):
+			began := time.Now()
 			err := a.audit(ctx)
 			auditing.note(err)
 			auditAt = time.Now().Add(a.pauseAfter(auditing.since))
-			if err != nil && time.Since(auditing.since) > graceMax {
+			if err != nil && max(time.Since(auditing.since), time.Since(began)) > graceMax {
 				a.health.setAudited(archival.Unlisted)
 			}
 		case base != nil && time.Now().After(glanceAt):

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"errors"
 	"fmt"
 	"io/fs"
 	"net/http"
@@ -14,6 +13,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/minio/minio-go/v7"
 )
@@ -32,8 +32,8 @@ type bucket struct {
 	// tell is nil without [WaitOutOutages].
 	tell        func(error)
 	hasAnswered atomic.Bool
-	// slowListings counts how often a listing has had too little time.
-	slowListings atomic.Int32
+	// hedgeAfter is silenceMax, except in tests.
+	hedgeAfter time.Duration
 }
 
 // service is a client for one region, or for "" if the library is to ask for that.
@@ -103,44 +103,6 @@ func (b *bucket) Prepare(ctx context.Context) (string, error) {
 	}
 	sum := sha256.Sum256([]byte(strings.ToLower(b.core().EndpointURL().Host) + " " + b.String()))
 	return hex.EncodeToString(sum[:idBytes]), nil
-}
-
-func (b *bucket) List(ctx context.Context, folder string) ([]Entry, error) {
-	if err := checkFolderName(folder); err != nil {
-		return nil, err
-	}
-	options := minio.ListObjectsOptions{Prefix: b.prefix, FetchOwner: new(false)}
-	if folder != "" {
-		options.Prefix += folder + "/"
-	}
-	var entries []Entry
-	err := b.retry(ctx, func() error {
-		// Silence more often means a broken connection than a slow listing, so the time grows only when it has not sufficed.
-		level := b.slowListings.Load()
-		patience := min(silenceMax<<(2*level), listingSilenceMax)
-		for object := range b.core().ListObjectsIter(withPatience(ctx, patience), b.name, options) {
-			if errors.Is(object.Err, errSilent) && patience < listingSilenceMax {
-				b.slowListings.CompareAndSwap(level, level+1)
-			}
-			if object.Err != nil {
-				return object.Err
-			}
-			// A listing fails only between pages, so the next attempt goes on from here.
-			options.StartAfter = max(options.StartAfter, object.Key)
-			name, isFolder := strings.CutSuffix(strings.TrimPrefix(object.Key, options.Prefix), "/")
-			if !isHidden(name) {
-				entries = append(entries, Entry{Name: name, Bytes: object.Size, IsFolder: isFolder})
-			}
-		}
-		// A listing that is cancelled just ends.
-		return ctx.Err()
-	})
-	if err != nil {
-		return nil, b.explain("list", folder, err)
-	}
-	slices.SortFunc(entries, func(x, y Entry) int { return strings.Compare(x.Name, y.Name) })
-	// Some services repeat a folder on the next page.
-	return slices.Compact(entries), nil
 }
 
 func (b *bucket) Delete(ctx context.Context, names []string) error {

@@ -48,7 +48,7 @@ func (b *bucket) retry(ctx context.Context, try func() error) error {
 				return err
 			}
 			continue
-		case !isTransient(err), attempt >= attemptsMax && !waitsOut:
+		case !isTransient(err), (attempt >= attemptsMax || errors.Is(err, errSlowListing)) && !waitsOut:
 			return err
 		case b.tell != nil && time.Since(failedAt) >= quietMax, b.tell != nil && errors.Is(err, errSilent):
 			b.tell(err)

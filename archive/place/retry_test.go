@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"valkey/archive/place"
 )
@@ -79,4 +80,25 @@ func TestGetResumesWithoutRanges(t *testing.T) {
 		_, _ = w.Write(content[:min(40_000*int(gets.Add(1)), len(content))]) // The reader notices a failure.
 	})
 	wantObject(t, p, "a", content)
+}
+
+func TestListingOutlastsALostRequestAndAPageOfErrors(t *testing.T) {
+	var listings atomic.Int64
+	p, _ := intercept(t, func(w http.ResponseWriter, r *http.Request, service http.Handler) {
+		if !r.URL.Query().Has("list-type") {
+			service.ServeHTTP(w, r)
+			return
+		}
+		switch listings.Add(1) {
+		case 1:
+			fmt.Fprint(w, "<html><body>Back soon</body></html>")
+		case 2:
+			<-r.Context().Done()
+		default:
+			service.ServeHTTP(w, r)
+		}
+	})
+	place.HedgeAfter(p, 100*time.Millisecond)
+	must(t, p.Put(t.Context(), "a", section(nil)))
+	wantList(t, p, "", place.Entry{Name: "a"})
 }

@@ -50,10 +50,10 @@ func openBucket(address string, o S3Options) (Place, error) {
 	if err != nil {
 		return nil, err
 	}
-	b := &bucket{endpoint: endpoint, name: name, prefix: prefix, options: minio.Options{
+	b := &bucket{endpoint: endpoint, name: name, prefix: prefix, hedgeAfter: silenceMax, options: minio.Options{
 		Creds:        credentials.New(provider),
 		Secure:       endpoint.Scheme == "https",
-		Transport:    transport,
+		Transport:    listingCheck{transport},
 		BucketLookup: lookup,
 		// This counts attempts. The library would repeat a PUT without asking whether it had taken effect.
 		MaxRetries: 1,
