@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"path"
 	"slices"
 
 	"valkey/archive/object"
@@ -48,8 +49,16 @@ func (m Merger) Merge(ctx context.Context, c *Chain, hour string) (deleted int, 
 	if err != nil || len(runs)+len(needless) == 0 {
 		return 0, err
 	}
+	listed, err := c.catalog.List(ctx, path.Join(c.Name, object.LogFolder, hour))
+	if err != nil {
+		return 0, err
+	}
+	sizes := map[string]int64{}
+	for _, e := range listed {
+		sizes[e.Name] = e.Bytes
+	}
 	for _, run := range runs {
-		err := m.bundle(ctx, c, run)
+		err := m.bundle(ctx, c, run, sizes)
 		if _, isFaulty := errors.AsType[*ObjectError](err); err != nil && !isFaulty { // ReadBack reports a faulty one.
 			return 0, err
 		}
@@ -77,17 +86,23 @@ func runsOf(usable []object.Segment) (runs [][]object.Segment) {
 	return runs
 }
 
-func (m Merger) bundle(ctx context.Context, c *Chain, run []object.Segment) error {
+// bundle stores a run as one object. sizes has those of the hour's files, since nothing else may show that the download
+// of an encrypted segment was cut off.
+func (m Merger) bundle(ctx context.Context, c *Chain, run []object.Segment, sizes map[string]int64) error {
 	var bundle, member bytes.Buffer
 	whole := run[0]
 	for i, s := range run {
 		if i > 0 {
 			whole, _ = whole.Join(s) // They are a run.
 		}
+		isLoose := !s.IsBundle()
 		if err := c.readMembers(ctx, s, func(s object.Segment, stored io.Reader) error {
 			member.Reset()
 			if err := m.checkSegment(s.Name(c.Name), io.TeeReader(m.paced(stored), &member)); err != nil {
 				return err
+			}
+			if isLoose && int64(member.Len()) != sizes[path.Base(s.Name(c.Name))] {
+				return errors.New("its download has another size than the listing")
 			}
 			return object.AddMember(&bundle, s, object.Section(member.Bytes()))
 		}); err != nil {

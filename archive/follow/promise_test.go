@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"filippo.io/age"
+
 	"valkey/archive/object"
 	"valkey/archive/replay"
 	"valkey/protocol/archival"
@@ -233,6 +235,21 @@ func TestSegmentsStayIfTheirBundleIsDamaged(t *testing.T) {
 	if got, err := w.restore(replay.Request{At: secondOf(baseSteps - 1)}); err != nil || got.step != baseSteps-1 {
 		t.Errorf("it gives %+v: %v", got, err)
 	}
+}
+
+func TestCutDownloadReplacesNoSegment(t *testing.T) {
+	t.Parallel()
+	key, err := age.GenerateHybridIdentity()
+	must(t, err)
+	w := newWorld(t, 4, newMemory(), fleetName)
+	w.keys, w.Recipients = object.Identities{key}, object.Recipients{key.Recipient()}
+	w.run(0, baseSteps, nil)
+	w.sums.recent = nil // The archiver has restarted.
+	loose := slices.DeleteFunc(w.place.names("/log/"), func(name string) bool { return !strings.HasSuffix(name, ".zst") })
+	w.place.cutsOff = map[string]int{loose[2]: 5}
+	must(t, w.merge())
+	w.place.cutsOff = nil
+	must(t, w.verify())
 }
 
 func TestOtherKeysCanBeRestoredBesideAModule(t *testing.T) {

@@ -35,6 +35,8 @@ type memory struct {
 	// beforeGet, unless nil, is called without the lock.
 	beforeGet    func(name string)
 	keepsForever bool
+	// cutsOff has the bytes that the downloads of some objects lack.
+	cutsOff map[string]int
 }
 
 func (*memory) String() string                          { return "memory" }
@@ -59,7 +61,7 @@ func (m *memory) Get(_ context.Context, name string) (io.ReadCloser, error) {
 	case content == nil:
 		return nil, place.ErrUnreadable
 	default:
-		return io.NopCloser(bytes.NewReader(content)), nil
+		return io.NopCloser(bytes.NewReader(content[:max(len(content)-m.cutsOff[name], 0)])), nil
 	}
 }
 
@@ -68,6 +70,9 @@ func (m *memory) List(_ context.Context, folder string) (entries []place.Entry, 
 		if rest, ok := strings.CutPrefix("/"+name, strings.TrimSuffix("/"+folder, "/")+"/"); ok {
 			first, _, isFolder := strings.Cut(rest, "/")
 			entries = append(entries, place.Entry{Name: first, IsFolder: isFolder})
+			if !isFolder {
+				entries[len(entries)-1].Bytes = m.size(name)
+			}
 		}
 	}
 	return slices.Compact(entries), nil
@@ -83,6 +88,12 @@ func (m *memory) Delete(_ context.Context, names []string) error {
 		delete(m.objects, name)
 	}
 	return nil
+}
+
+func (m *memory) size(name string) int64 {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return int64(len(m.objects[name]))
 }
 
 // names returns the sorted names that contain part.
