@@ -89,6 +89,9 @@ func (k Checker) readUsers(ctx context.Context, s Stretch) error {
 
 func (k Checker) readSegments(ctx context.Context, s Stretch) error {
 	p, err := s.Chain.PlanFrom(ctx, s.Base, Goal{Second: math.MaxInt64, Offset: s.End})
+	if _, isGap := errors.AsType[*GapError](err); isGap && s.Base == s.Chain.Bases[0] && s.Chain.beginsSpared(ctx) {
+		return nil
+	}
 	for i := 0; err == nil && i < len(p.Pieces); i++ {
 		if err = k.readSegment(ctx, s.Chain, p.Pieces[i].Segment); err != nil && p.Mend(ctx, i, err) {
 			i, err = i-1, nil

@@ -3,6 +3,7 @@ package follow
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"path"
@@ -34,6 +35,8 @@ type auditor struct {
 	// noted is the offset of the last note of an unknown command.
 	noted           int64
 	askedForUsersAt time.Time
+	// oldest is the second at which the kept part of the archive should begin, or 0.
+	oldest int64
 	// logged is the fault that the log has named last.
 	logged archival.Fault
 }
@@ -157,9 +160,18 @@ func (a *auditor) judge(ctx context.Context, c *catalog.Chain, believed *catalog
 	return nil
 }
 
-// faultsInWindow returns the faulty bases that a listing has shown, apart from those that have expired anyway.
+// faultsInWindow returns the faulty or lost bases that a listing has shown, apart from those that have expired anyway.
 func (a *auditor) faultsInWindow(c *catalog.Chain) (faults []error) {
 	kept, isFull := c.Window(a.keepSeconds)
+	if len(kept) > 0 {
+		// Retention leaves a full window, so something else has shortened one that is not.
+		if oldest := kept[len(kept)-1].Base.Second; isFull || a.oldest == 0 || oldest <= a.oldest {
+			a.oldest = oldest
+		} else {
+			faults = append(faults, fmt.Errorf("the archive has lost its oldest %s, as by a lifecycle rule",
+				time.Duration(oldest-a.oldest)*time.Second))
+		}
+	}
 	for i, s := range kept {
 		if i+1 < len(kept) && kept[i+1].Chain == s.Chain {
 			continue

@@ -1,6 +1,7 @@
 package follow
 
 import (
+	"cmp"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -36,6 +37,8 @@ func idOf(s catalog.Stretch) stretchID { return stretchID{s.Chain.Name, s.Base.B
 type proof struct {
 	catalog.Proof
 	at time.Time
+	// faultySince is the time of the first of the readings in a row that have found faults.
+	faultySince time.Time
 }
 
 func newHealth() *health { return &health{usersAt: time.Now(), proofs: map[stretchID]proof{}} }
@@ -84,6 +87,9 @@ func (h *health) update(added map[stretchID]proof, kept []catalog.Stretch) (hasN
 	defer h.mu.Unlock()
 	for id, p := range added {
 		hasNews = hasNews || len(p.Faults)+len(h.proofs[id].Faults) > 0
+		if len(p.Faults) > 0 {
+			p.faultySince = cmp.Or(h.proofs[id].faultySince, p.at)
+		}
 		h.proofs[id] = p
 	}
 	left, oldest := map[stretchID]proof{}, time.Now()

@@ -167,6 +167,31 @@ func TestDamageOnTheWayToThePresentAsksForABase(t *testing.T) {
 	}
 }
 
+func TestLostBeginningIsNoticed(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, 1, newMemory(), fleetName).run(0, lastStep, nil)
+	a := &auditor{keeper: w.keeper}
+	must(t, a.audit(t.Context()))
+	must(t, w.place.Delete(t.Context(), w.place.names("/bases/")[:2]))
+	must(t, a.audit(t.Context()))
+	if got := w.chain.health.verdict().Fault; got != archival.PastDamaged {
+		t.Errorf("the archiver says %s", got)
+	}
+}
+
+func TestFaultOfAMomentIsSoonReadAgain(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, 1, newMemory(), fleetName).run(0, lastStep, nil)
+	harms[1](w, w.place.names(".rdb")[0])
+	w.verdict()
+	p := newProver(w.keeper)
+	kept, err := p.window(t.Context())
+	must(t, err)
+	if faulty, sound := p.dueAt(kept[2], false), p.dueAt(kept[1], false); sound.Sub(faulty) < w.CheckEvery/2 {
+		t.Errorf("the faulty stretch is due at %v, and a sound one at %v", faulty, sound)
+	}
+}
+
 func TestLostEndIsNoticed(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 1, newMemory(), fleetName).run(0, 3, nil)

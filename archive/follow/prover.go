@@ -83,7 +83,7 @@ func (p *prover) step(ctx context.Context) (dueAt time.Time, err error) {
 			if err != nil {
 				return dueAt, err
 			}
-			added[idOf(s)] = proof{found, began}
+			added[idOf(s)] = proof{Proof: found, at: began}
 			break
 		}
 	}
@@ -113,6 +113,9 @@ func (p *prover) dueAt(s catalog.Stretch, isNewest bool) time.Time {
 	last, wait := p.health.proofOf(s), p.CheckEvery
 	if isNewest {
 		wait = min(wait, max(time.Duration(last.Objects+last.Bytes/cheapBytes)*time.Second, rereadPauseMin))
+	}
+	if len(last.Faults) > 0 { // The place may only have had a bad moment.
+		wait = min(wait, max(last.at.Sub(last.faultySince), rereadPauseMin))
 	}
 	return last.at.Add(wait)
 }
