@@ -12,6 +12,7 @@ import (
 	"slices"
 
 	"valkey/archive/object"
+	"valkey/archive/place"
 )
 
 // Chain is one unbroken replication stream, with the bases from which it can be replayed.
@@ -139,6 +140,19 @@ func (c *Chain) Notes(ctx context.Context) (all []object.Note, err error) {
 		}
 	}
 	return all, err
+}
+
+// WithheldSettings returns an error if the place does not hand out the description of the newest base that has one.
+func (c *Chain) WithheldSettings() error {
+	for _, b := range slices.Backward(c.stored) {
+		if last := c.LastBase(); last != nil && last.Base == b {
+			break
+		}
+		if fault := c.faultOf(b.DescriptionName(c.Name)); fault != nil && errors.Is(fault, place.ErrUnreadable) {
+			return fault
+		}
+	}
+	return nil
 }
 
 // faultOf returns what is known to be wrong with an object, or nil.

@@ -10,6 +10,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -49,6 +50,8 @@ type archiver struct {
 	spool   *spool
 	// pace is [pacer.wait] for all chains.
 	pace func(ctx context.Context, bytes int)
+	// hasStoodBy is set once another archiver of the place was seen at work, for any primary.
+	hasStoodBy atomic.Bool
 	// baseTurn lets one base be taken at a time.
 	baseTurn chan struct{}
 }

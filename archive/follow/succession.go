@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -36,15 +37,18 @@ func (f *follower) takeOver(ctx context.Context, primary sentinels.Row, historie
 	if err != nil {
 		return err
 	}
-	if f.keepSeconds, err = f.inherit(former); err != nil {
-		return err
-	}
 	var longest *catalog.Chain
 	for _, c := range all {
 		end, isIncluded := histories[c.Tail.History]
 		if isIncluded && c.Tail.End <= end && (longest == nil || c.Tail.End > longest.Tail.End) {
 			longest = c
 		}
+	}
+	if longest != nil && longest.WithheldSettings() != nil {
+		return fmt.Errorf("cannot tell the archive's encryption and retention: %w", longest.WithheldSettings())
+	}
+	if f.keepSeconds, err = f.inherit(former); err != nil {
+		return err
 	}
 	if longest != nil {
 		f.setChain(f.newChain(longest.Name, longest.Tail))
@@ -108,7 +112,7 @@ func (f *follower) inherit(former *catalog.Base) (keepSeconds int64, err error) 
 	}
 	log := f.log.With().Str("archive", sayDuration(time.Duration(former.KeepSeconds)*time.Second)).
 		Str("archiver", sayDuration(f.Keep)).Logger()
-	if f.Shortening == AlwaysShortens || f.Shortening == ShortensAlone && !f.standsBy {
+	if f.Shortening == AlwaysShortens || f.Shortening == ShortensAlone && !f.hasStoodBy.Load() {
 		log.Warn().Msg("This archiver shortens the retention, as --keep asks")
 		return keepSeconds, nil
 	}

@@ -39,12 +39,22 @@ func TestSuccessorWeakensNothingByAccident(t *testing.T) {
 
 		c.options.Group, c.options.Place = first.Group, first.place
 		next := newFollower(&archiver{Options: c.options}, fleetName)
-		next.standsBy = c.standsBy
+		next.hasStoodBy.Store(c.standsBy)
 		last := first.chain.last
 		err := next.takeOver(t.Context(), nil, map[string]int64{last.History: last.End})
 		if errors.Is(err, errWouldBePlain) != (c.want == 0) || next.keepSeconds != seconds(c.want) ||
 			err == nil && next.chain.name != first.chain.name {
 			t.Errorf("%s: it keeps %d s: %v", name, next.keepSeconds, err)
 		}
+	}
+}
+
+func TestSuccessorWaitsForSettingsThatItCannotRead(t *testing.T) {
+	t.Parallel()
+	first := newWorld(t, 1, newMemory(), fleetName).run(0, 1, nil)
+	first.place.objects[first.place.names(".json")[0]] = nil
+	next, last := newFollower(&archiver{Options: first.Options}, fleetName), first.chain.last
+	if err := next.takeOver(t.Context(), nil, map[string]int64{last.History: last.End}); err == nil {
+		t.Error("it takes over")
 	}
 }

@@ -25,6 +25,8 @@ type Archive struct {
 	// Warning says why it cannot be relied on, or is "".
 	Warning string `json:"warning"`
 
+	// Offset is how much of the stream is stored.
+	Offset    int64 `json:"-"`
 	isUnheard bool
 }
 
@@ -40,6 +42,7 @@ func (r Row) Archives() []Archive {
 		a := Archive{
 			Place: archival.Places{s.Place}.String(), NewestMs: s.Newest * 1000, AgeSeconds: s.Age,
 			Fault: cmp.Or(s.Fault, archival.Unchecked), ProvenAgeSeconds: s.ProvenAge, isUnheard: s.IsUnheard,
+			Offset: s.Offset,
 		}
 		if s.Archiver != 0 {
 			a.Archiver = strconv.FormatUint(s.Archiver, 16)

@@ -39,6 +39,9 @@ func (s *settings) run(ctx context.Context, _ []string) (err error) {
 	if o.AllowsPlain && len(o.Recipients) > 0 {
 		return errors.New("--recipient and --no-encryption exclude each other")
 	}
+	if s.shortens && !s.hasKeep {
+		return errors.New("--shorten needs --keep")
+	}
 	if o.Group, err = s.group(); err != nil {
 		return err
 	}

@@ -36,7 +36,7 @@ type settings struct {
 	usersFile string
 	noUsers   bool
 
-	shortens, usesAllMemory bool
+	hasKeep, shortens, usesAllMemory bool
 	// passed are the options for the task restore.
 	passed []string
 
@@ -81,6 +81,7 @@ func runOptions() options.Table[settings] {
 			options.Text(func(s *settings) *string { return &s.place })),
 		option("--keep", "<duration>", "How much of the past stays restorable (7d, or what the archive has if that is more).",
 			func(s *settings, value string) (err error) {
+				s.hasKeep = true
 				if !strings.HasSuffix(value, "m") { // That may have been meant as months.
 					s.following.Shortening = follow.ShortensAlone
 				}
