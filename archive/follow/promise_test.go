@@ -316,6 +316,16 @@ func TestTimeNeverChoosesTheFleet(t *testing.T) {
 	}
 }
 
+func TestArchivedFleetTakesAnotherOnesDataOnlyByName(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, 5, newMemory(), "staging").run(0, 2, nil)
+	if got, err := w.restore(replay.Request{Own: []string{"shop"}}); err == nil {
+		t.Errorf("it gives %+v", got)
+	}
+	_, err := w.restore(replay.Request{Own: []string{"shop"}, Fleet: "staging"})
+	must(t, err)
+}
+
 func TestSecondsOfAClockThatSteppedBackCanBeRestored(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 7, newMemory(), fleetName).run(0, 0, nil)

@@ -28,6 +28,8 @@ type Request struct {
 	Fleet, Shard string
 	// Foreign names primaries that are known to be of other fleets. Their chains count only if they are asked for.
 	Foreign []string
+	// Own, unless empty, names the primaries of the fleet to be restored, which is known to have an archive.
+	Own []string
 }
 
 // target is the state of one primary.
@@ -56,9 +58,14 @@ func (r *Reader) Choose(ctx context.Context, want Request) (*Choice, error) {
 	if err := checkOneHistory(lines); err != nil {
 		return nil, err
 	}
+	isOwn := func(name string) bool { return hasLabel(lines, object.Label(name)) }
+	if len(want.Own) > 0 && !want.isExplicit() && !slices.ContainsFunc(want.Own, isOwn) {
+		return nil, fmt.Errorf("%s has an archive, but %s has only that of %s. To restore that here, add --fleet %[3]s",
+			want.Own[0], r.Catalog, lines[0][0].Label)
+	}
 	c := &Choice{Second: want.At, isLatest: want.At == 0}
 	if c.isLatest {
-		c.targets = latest(lines)
+		c.targets = withoutRemoved(latest(lines))
 	} else if c.targets, err = r.chooseAmongRepeated(ctx, lines, at(lines, want.At), want); err != nil {
 		return nil, err
 	} else if len(c.targets) == 0 {
@@ -119,6 +126,15 @@ func latest(lines []catalog.Line) (all []target) {
 		}
 	}
 	return all
+}
+
+// withoutRemoved leaves out a shard whose name a later one has taken.
+func withoutRemoved(shards []target) []target {
+	return slices.DeleteFunc(slices.Clone(shards), func(t target) bool {
+		return t.line.Cluster() != "" && len(t.chain.Faults) == 0 && slices.ContainsFunc(shards, func(later target) bool {
+			return later.chain.Label == t.chain.Label && later.goal.Second > t.goal.Second && !later.line.IsKinOf(t.line)
+		})
+	})
 }
 
 // recent leaves out the shards whose chains have ended before the others.

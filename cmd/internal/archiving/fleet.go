@@ -63,20 +63,22 @@ func (s *settings) run(ctx context.Context, _ []string) (err error) {
 	return follow.Run(ctx, o)
 }
 
-// otherFleets names the primaries that the sentinels watch beside the group's own fleet or cluster.
-func otherFleets(group *sentinels.Group) (names []string, err error) {
+// describeTarget tells a request which primaries are those of the group's fleet or cluster, and which are not.
+func describeTarget(want *replay.Request, group *sentinels.Group) error {
 	all, err := group.Watched()
 	if err != nil {
-		return nil, err
+		return err
 	}
 	own, err := follow.PrimariesAmong(all, group.Name())
 	for _, p := range all {
 		isOwn := func(name string) bool { return object.Label(name) == object.Label(p["name"]) }
 		if !slices.ContainsFunc(own, isOwn) {
-			names = append(names, p["name"])
+			want.Foreign = append(want.Foreign, p["name"])
+		} else if p["archives"] != "" {
+			want.Own = own
 		}
 	}
-	return names, err
+	return err
 }
 
 func (s *settings) forget(context.Context, []string) error {

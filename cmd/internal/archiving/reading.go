@@ -153,8 +153,7 @@ func (s *settings) restore(ctx context.Context, _ []string) error {
 
 // prepareRestore fills in shell.Archived, and returns the dump. That has no name, so a killed task leaves no file.
 func (s *settings) prepareRestore(ctx context.Context, shell *tasks.Shell) (*os.File, error) {
-	var err error
-	if s.request.Foreign, err = otherFleets(shell.Group); err != nil {
+	if err := describeTarget(&s.request, shell.Group); err != nil {
 		return nil, err
 	}
 	choice, err := s.choose(ctx)
