@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -87,10 +88,12 @@ func TestArchiveHasNoGapAfterTwoFailovers(t *testing.T) {
 func TestSlowPlaceGetsBundles(t *testing.T) {
 	t.Parallel()
 	f, primary, _ := retainingFleet(t, 1, "")
+	var hasBundle atomic.Bool
 	service := fakes3.Start(t, fakes3.Options{Wrap: func(next http.Handler) http.Handler {
 		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if r.Method == http.MethodPut && strings.Contains(r.URL.Path, "/log/") {
 				_ = testenv.Pause(r.Context(), 2*time.Second) // The request fails if this does.
+				hasBundle.CompareAndSwap(false, strings.HasSuffix(r.URL.Path, ".bundle"))
 			}
 			next.ServeHTTP(w, r)
 		})
@@ -104,6 +107,9 @@ func TestSlowPlaceGetsBundles(t *testing.T) {
 	}
 	a.hasOneUnbrokenChain()
 	a.read("verify")
+	if !hasBundle.Load() {
+		t.Error("each second has had a request of its own, which cannot keep up")
+	}
 }
 
 func TestUnarchivedShardIsNoticed(t *testing.T) {
