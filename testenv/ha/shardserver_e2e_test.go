@@ -53,6 +53,11 @@ func TestShardThatGoesBackServesNoSlotThatItHasGiven(t *testing.T) {
 	wantReply(t, source.Settle(t), "OK", "SET", lowKey, "old")
 	saved := t.TempDir()
 	for _, n := range source.Servers {
+		// Disks from before the shards have met know nobody to ask, which is a stated limit.
+		testenv.Eventually(t, testenv.Patience, n.Name+" having saved the other shard", func() bool {
+			nodes, _ := os.ReadFile(filepath.Join(source.Dir, n.Name, "nodes.conf")) // It may not exist yet.
+			return strings.Contains(string(nodes), target.Settle(t).Addr+"@")
+		})
 		noError(t, os.CopyFS(filepath.Join(saved, n.Name), os.DirFS(filepath.Join(source.Dir, n.Name))))
 	}
 	noError(t, c.Move(t.Context(), source, target, lowSlot))
