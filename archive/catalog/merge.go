@@ -2,6 +2,7 @@ package catalog
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -57,14 +58,17 @@ func (m Merger) Merge(ctx context.Context, c *Chain, hour string) (deleted int, 
 	for _, e := range listed {
 		sizes[e.Name] = e.Bytes
 	}
+	var refusal error
 	for _, run := range runs {
 		err := m.bundle(ctx, c, run, sizes)
 		if _, isFaulty := errors.AsType[*ObjectError](err); err != nil && !isFaulty { // ReadBack reports a faulty one.
-			return 0, err
+			refusal = err
+			break // The place may be full, so what is stored twice by now must still be deleted.
 		}
 	}
 	m.Settle()
-	return m.deleteNeedless(ctx, c, hour)
+	deleted, err = m.deleteNeedless(ctx, c, hour)
+	return deleted, cmp.Or(refusal, err)
 }
 
 // runsOf returns the runs of objects that should each become one bundle.

@@ -2,6 +2,7 @@ package follow
 
 import (
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 	"testing"
@@ -259,6 +260,35 @@ func TestSegmentsStayIfTheirBundleIsDamaged(t *testing.T) {
 	}
 	if got, err := w.restore(replay.Request{At: secondOf(baseSteps - 1)}); err != nil || got.step != baseSteps-1 {
 		t.Errorf("it gives %+v: %v", got, err)
+	}
+}
+
+func TestMergeLeavesNothingTwiceInAFullPlace(t *testing.T) {
+	t.Parallel()
+	for room := range 3 {
+		w := newWorld(t, 2, newMemory(), fleetName)
+		w.Commands.Flushes = []string{"FLUSHDB"}
+		w.run(0, 4, nil).follow(wire("SELECT 1", "FLUSHDB", "SELECT 0")) // That hour needs two bundles.
+		w.run(5, lastStep, nil)
+		puts := 0
+		w.place.isFull = func() bool {
+			puts++
+			return puts > room
+		}
+		if err := w.merge(); err == nil {
+			t.Errorf("with room for %d bundles the merge has not failed", room)
+		}
+		var last int64
+		for _, name := range w.place.names("/log/") {
+			var end, start int64
+			_, err := fmt.Sscanf(path.Base(name), "%d-%d", &end, &start)
+			must(t, err)
+			if last != 0 && start != last {
+				t.Errorf("with room for %d bundles, %s follows offset %d", room, name, last)
+			}
+			last = end
+		}
+		must(t, w.verify())
 	}
 }
 

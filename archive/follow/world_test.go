@@ -37,6 +37,8 @@ type memory struct {
 	keepsForever bool
 	// cutsOff has the bytes that the downloads of some objects lack.
 	cutsOff map[string]int
+	// isFull, unless nil, says whether the next object is refused.
+	isFull func() bool
 }
 
 func (*memory) String() string                          { return "memory" }
@@ -45,6 +47,9 @@ func (*memory) Prepare(context.Context) (string, error) { return "1", nil }
 func (m *memory) Put(_ context.Context, name string, content *io.SectionReader) (err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	if m.isFull != nil && m.isFull() {
+		return errors.New("no space is left")
+	}
 	m.objects[name], err = io.ReadAll(content)
 	return err
 }
