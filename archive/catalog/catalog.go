@@ -18,6 +18,7 @@ import (
 // Catalog is a view of an archive. Only Read and Unpack may be called concurrently.
 type Catalog struct {
 	place.Place
+	// Chains have been listed. Of those in Unlisted, only the names are known.
 	Chains, Unlisted []*Chain
 }
 

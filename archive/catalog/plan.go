@@ -97,9 +97,9 @@ func (c *Chain) PlanFrom(ctx context.Context, b *Base, goal Goal) (*Plan, error)
 	return p, nil
 }
 
-// Mend plans anew from a piece on, if err says that its object is missing. It reports whether another object has taken
-// its place, as when the archiver has merged it since.
-func (p *Plan) Mend(ctx context.Context, piece int, err error) bool {
+// Replan replaces a piece and all that follow it, if err says that its object is missing. It reports whether another
+// object covers the same offsets, as it does after a merge.
+func (p *Plan) Replan(ctx context.Context, piece int, err error) bool {
 	lost := p.Pieces[piece]
 	rest := Plan{Chain: p.Chain, Goal: p.Goal, Base: p.Base, End: lost.From}
 	if !errors.Is(err, fs.ErrNotExist) || rest.complete(ctx, lost.FirstSecond()) != nil || len(rest.Pieces) == 0 ||

@@ -93,7 +93,7 @@ func (k Checker) readSegments(ctx context.Context, s Stretch) error {
 		return nil
 	}
 	for i := 0; err == nil && i < len(p.Pieces); i++ {
-		if err = k.readSegment(ctx, s.Chain, p.Pieces[i].Segment); err != nil && p.Mend(ctx, i, err) {
+		if err = k.readSegment(ctx, s.Chain, p.Pieces[i].Segment); err != nil && p.Replan(ctx, i, err) {
 			i, err = i-1, nil
 		}
 	}

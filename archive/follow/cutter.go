@@ -53,9 +53,9 @@ type cutter struct {
 	isBehind bool
 }
 
-// Commands has the names of commands as the servers have them, in lower case.
+// Commands has the names of commands as the servers have them.
 type Commands struct {
-	// Known are those that a replay can run.
+	// Known are those that a replay can run, in lower case.
 	Known map[string]bool
 	// Flushes are FLUSHALL and FLUSHDB.
 	Flushes []string

@@ -38,7 +38,7 @@ func (b *bucket) retry(ctx context.Context, try func() error) error {
 		if attempt == 1 && err != nil {
 			failedAt = time.Now()
 		}
-		// Until the service has answered once, its address may be wrong, and the user should hear of that soon.
+		// An endpoint that has never answered may be misspelled, so it fails fast.
 		waitsOut := err != nil && b.tell != nil && b.hasAnswered.Load() && time.Since(failedAt) < OutageMax
 		switch {
 		case err == nil:

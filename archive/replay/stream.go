@@ -104,7 +104,7 @@ func (c *commands) advance() error {
 	}
 	next := <-c.coming[0]
 	c.coming = c.coming[1:]
-	if next.err != nil && c.plan.Mend(c.ctx, c.done, next.err) {
+	if next.err != nil && c.plan.Replan(c.ctx, c.done, next.err) {
 		c.coming, c.aheadBytes = nil, 0
 		return nil
 	}

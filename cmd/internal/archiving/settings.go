@@ -36,6 +36,7 @@ type settings struct {
 	usersFile string
 	noUsers   bool
 
+	// These say whether --keep, --shorten and --use-all-memory were given.
 	hasKeep, shortens, usesAllMemory bool
 	// passed are the options for the task restore.
 	passed []string
