@@ -41,7 +41,9 @@ func (k *baser) run(ctx context.Context) {
 			k.retryAt = time.Now().Add(min(retryPause<<min(k.failures, 16), basePauseMax))
 			k.failures++
 		case isRepair:
-			k.failures, k.repairs, k.storedAt = 0, k.repairs+1, time.Now()
+			k.failures = 0
+			k.repairs++
+			k.storedAt = time.Now()
 		default:
 			k.failures, k.repairs = 0, 0
 		}

@@ -15,7 +15,9 @@ import (
 // if a listing could not tell from it all that it tells from those two.
 func (s Segment) Join(next Segment) (both Segment, ok bool) {
 	both = next
-	both.Start, both.First, both.Checksum = s.Start, s.FirstSecond(), 0
+	both.Start = s.Start
+	both.First = s.FirstSecond()
+	both.Checksum = 0
 	return both, s.End == next.Start && s.Flush == 0 && s.History == next.History && Hour(s.Second) == Hour(next.Second)
 }
 

@@ -114,8 +114,8 @@ func (c *Choice) errIncomplete() error {
 		fmt.Fprintf(&list, "\n  %s: %s to %s", l[0].Label, aof.FormatTime(first), aof.FormatTime(last))
 	}
 	return fmt.Errorf("cannot restore %s: the archived shards do not have each slot exactly once, as when one "+
-		"is not archived. Choose a time that "+
-		"all shards have, or one of them with --shard:%s", aof.FormatTime(c.Second), &list)
+		"is not archived. Choose a time that all shards have, or one of them with --shard:%s",
+		aof.FormatTime(c.Second), &list)
 }
 
 // merge replays one shard after the other, and joins their dumps.
