@@ -52,9 +52,9 @@ func TestFleetGrowsToThreeShardsAndBack(t *testing.T) {
 	}
 
 	step("shard", "remove", "three")
-	op.check(c.Shards[2].Kill(syscall.SIGKILL, c.Shards[2].Servers...))
+	op.killOnceUnused(c.Shards[2], loads)
 	step("shard", "remove", "two")
-	op.check(c.Shards[1].Kill(syscall.SIGKILL, c.Shards[1].Servers...))
+	op.killOnceUnused(c.Shards[1], loads)
 	c.Shards = c.Shards[:1]
 	op.fails("is the last shard", "shard", "remove", ha.Name)
 	op.hasEqualShares(c)
@@ -176,6 +176,28 @@ func (op *operator) rollServers(visit func(*ha.Node)) {
 		}
 	}
 	op.check(c.Wait())
+}
+
+// killOnceUnused kills a removed shard after a round in which it has redirected no client. The manual asks for a
+// minute's wait instead, since valkey-go renews its map of slots only some time after a redirection.
+func (op *operator) killOnceUnused(removed *ha.Fleet, loads []*counters) {
+	t := op.t
+	redirections := func() (counts []string) {
+		for _, n := range removed.Servers {
+			fields, err := ha.Info(n, "errorstats")
+			op.check(err)
+			counts = append(counts, fields["errorstat_MOVED"])
+		}
+		return counts
+	}
+	testenv.Eventually(t, testenv.Patience, "a round without "+removed.Name(), func() bool {
+		before := redirections()
+		for _, load := range loads {
+			load.awaitRound(t)
+		}
+		return slices.Equal(before, redirections())
+	})
+	op.check(removed.Kill(syscall.SIGKILL, removed.Servers...))
 }
 
 func (op *operator) hasEqualShares(c *ha.StrictCluster) {
