@@ -196,6 +196,23 @@ func (f folder) expireLast(keep int64) {
 	}
 }
 
+func TestReadingBackTellsASparedBaseFromAGap(t *testing.T) {
+	for lostFrom, isFault := range map[int]bool{0: false, 2: true} {
+		f := folder{t, t.TempDir()}
+		chain, segments := f.add(0, sketch{history: "a", second: 100, offset: 1000, keys: [2]int64{100, 1}})
+		for _, s := range segments[lostFrom:4] {
+			f.must(os.Remove(filepath.Join(f.root, s.Name(chain))))
+		}
+		kept, _ := f.open().Chains[0].Window(60)
+		checker := Checker{Pace: func(int) {}, Checksum: func(string) (uint32, bool) { return 0, false }}
+		proof, err := checker.ReadBack(t.Context(), kept[1])
+		f.must(err)
+		if _, hasGap := errors.AsType[*GapError](errors.Join(proof.Faults...)); hasGap != isFault {
+			t.Errorf("without the segments from number %d on, the faults are %v", lostFrom, proof.Faults)
+		}
+	}
+}
+
 func TestDamagedAnchorIsNotVerified(t *testing.T) {
 	f := folder{t, t.TempDir()}
 	chain, _ := f.add(0, sketch{history: "a", second: 100, offset: 1000})

@@ -89,7 +89,9 @@ func (k Checker) readUsers(ctx context.Context, s Stretch) error {
 
 func (k Checker) readSegments(ctx context.Context, s Stretch) error {
 	p, err := s.Chain.PlanFrom(ctx, s.Base, Goal{Second: math.MaxInt64, Offset: s.End})
-	if _, isGap := errors.AsType[*GapError](err); isGap && s.Base == s.Chain.Bases[0] && s.Chain.beginsSpared(ctx) {
+	gap, isGap := errors.AsType[*GapError](err)
+	// Retention leaves a spared base none of its segments, so a gap further on is a fault.
+	if isGap && gap.Offset == s.Base.Offset && s.Base == s.Chain.Bases[0] && s.Chain.beginsSpared(ctx) {
 		return nil
 	}
 	for i := 0; err == nil && i < len(p.Pieces); i++ {
