@@ -87,7 +87,7 @@ func (r *Reader) judge(ctx context.Context, fleet []catalog.Line, want Request, 
 
 // checkSlots makes the dump of a cluster without its keys, which fails as the real one would if a slot is missing.
 func (r *Reader) checkSlots(ctx context.Context, c *Choice, scratch string) (faults []error) {
-	folder, err := os.MkdirTemp(scratch, "valkey-archive-*")
+	folder, err := makeSmallFolder(scratch)
 	if err != nil {
 		return []error{fmt.Errorf("cannot check the slots without a folder for temporary files: see --spool: %w", err)}
 	}
@@ -104,6 +104,18 @@ func (r *Reader) checkSlots(ctx context.Context, c *Choice, scratch string) (fau
 		}
 	}
 	return faults
+}
+
+// makeSmallFolder falls back on shared memory, which is writable even in a container with a read-only root.
+func makeSmallFolder(parent string) (string, error) {
+	const pattern = "valkey-archive-*"
+	folder, err := os.MkdirTemp(parent, pattern)
+	if err != nil {
+		if inMemory, failure := os.MkdirTemp("/dev/shm", pattern); failure == nil {
+			return inMemory, nil
+		}
+	}
+	return folder, err
 }
 
 // verifyBesideRetention begins again if faults may be objects that have expired meanwhile.

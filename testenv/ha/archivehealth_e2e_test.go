@@ -119,6 +119,7 @@ func TestUnarchivedShardIsNoticed(t *testing.T) {
 	archiver := a.start(op.Fleet)
 	a.await(c.Shards...)
 	a.read("verify")
+	a.read("verify", "--spool", "/proc") // No file can be made there, as on a read-only root.
 	archiver.Stop(t)
 	chains, _ := filepath.Glob(filepath.Join(a.place, c.Shards[1].Name()+"-*"))
 	op.check(os.RemoveAll(chains[0]))
