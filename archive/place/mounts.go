@@ -19,7 +19,7 @@ func checkMounted(root string) error {
 	wanted, _ := os.ReadFile("/etc/fstab") // Without the file no mount is expected.
 	present, err := os.ReadFile("/proc/self/mounts")
 	if point := missingMount(root, string(wanted), string(present)); point != "" && err == nil {
-		return fmt.Errorf("%s is not mounted, although /etc/fstab lists it", point)
+		return fmt.Errorf("%s is not mounted, although /etc/fstab lists it: mount it, or remove that entry", point)
 	}
 	return nil
 }

@@ -54,7 +54,7 @@ func (g *Guard) check() error {
 		return nil
 	}
 	return fmt.Errorf("the replay has taken %s of memory, and only %s are left for the server on this machine. Run it on "+
-		"another machine, choose fewer keys with --keys, or add --use-all-memory", report.Size(int64(own)),
+		"another machine, or add --use-all-memory. A dump or a restore needs less with --keys", report.Size(int64(own)),
 		report.Size(int64(free)))
 }
 
