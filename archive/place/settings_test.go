@@ -70,6 +70,20 @@ func TestOpenNamesTheCauseAndNoSecret(t *testing.T) {
 	refuses("bucket/prefix", place.S3Options{Region: "north"}, "is a folder")
 }
 
+func TestAddressingPutsTheBucketIntoTheHostOrThePath(t *testing.T) {
+	for addressing, want := range map[string]string{
+		"": "s3.test/bucket/a/b", "path": "s3.test/bucket/a/b", "Virtual": "bucket.s3.test/a/b",
+	} {
+		setEnv(t, "AWS_ENDPOINT_URL=s3.test", "AWS_REGION=north", "AWS_ACCESS_KEY_ID=key", "AWS_SECRET_ACCESS_KEY=x",
+			"AWS_S3_ADDRESSING_STYLE="+addressing)
+		got, err := place.URLOf(t.Context(), open(t, "s3://bucket/a"), "b")
+		must(t, err)
+		if got.Host+got.Path != want {
+			t.Errorf("the addressing %q gives %s", addressing, got)
+		}
+	}
+}
+
 // echoSignature refuses each request with its signature, which names the key and the region.
 var echoSignature = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 	http.Error(w, r.Header.Get("Authorization"), http.StatusBadRequest)
