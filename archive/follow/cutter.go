@@ -88,10 +88,13 @@ func cutStream(from io.Reader, last object.Segment, names Commands, to segmentSi
 	return err
 }
 
+// begin opens the next segment. The last may be a predecessor's bundle, so only what goes on is copied from it.
 func (c *cutter) begin() error {
-	s := &c.open
-	s.Start, s.Second = s.End, s.Next
-	s.Flush = 0
+	last := c.open
+	c.open = object.Segment{
+		Start: last.End, End: last.End, Written: last.Written, Second: last.Next, Next: last.Next, Writer: last.Writer,
+		History: last.History,
+	}
 	return c.out.begin()
 }
 

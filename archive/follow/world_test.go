@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"maps"
 	"math/rand/v2"
+	"path"
 	"slices"
 	"strings"
 	"sync"
@@ -197,10 +198,14 @@ func (w *world) follow(stream string) {
 	}
 }
 
-// upload empties the outbox, sometimes as if the place were slow.
+// upload empties the outbox, sometimes as if the place were slow. The stream then goes on from what the place has, as
+// for an archiver that takes over.
 func (w *world) upload() {
 	for batch, whole := w.outbox.take(false); batch != nil; batch, whole = w.outbox.take(w.random.IntN(40) == 0) {
 		w.uploader.store(w.t.Context(), batch, whole)
+	}
+	if all := w.place.names(w.chain.name + "/log/"); len(all) > 0 {
+		w.chain.last, _ = object.ParseSegment(path.Base(slices.Max(all)))
 	}
 }
 
