@@ -51,10 +51,23 @@ func (f *follower) takeOver(ctx context.Context, primary sentinels.Row, historie
 		return err
 	}
 	if longest != nil {
-		f.setChain(f.newChain(longest.Name, longest.Tail))
-	} else if len(all) > 0 {
+		return f.resume(ctx, longest)
+	}
+	if len(all) > 0 {
 		f.log.Warn().Int("chains", len(all)).Msg("The primary continues no chain in the archive, so a new one " +
 			"begins beside them. Those of other fleets never expire")
+	}
+	return nil
+}
+
+func (f *follower) resume(ctx context.Context, c *catalog.Chain) error {
+	users, err := c.Users(ctx)
+	if err != nil {
+		return err
+	}
+	f.setChain(f.newChain(c.Name, c.Tail))
+	if len(users) > 0 { // The names order them, and the clock may have stepped back since.
+		f.chain.users.micros = users[len(users)-1].Micros
 	}
 	return nil
 }

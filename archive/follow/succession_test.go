@@ -8,6 +8,7 @@ import (
 	"filippo.io/age"
 
 	"valkey/archive/object"
+	"valkey/archive/replay"
 )
 
 func TestSuccessorWeakensNothingByAccident(t *testing.T) {
@@ -46,6 +47,20 @@ func TestSuccessorWeakensNothingByAccident(t *testing.T) {
 			err == nil && next.chain.name != first.chain.name {
 			t.Errorf("%s: it keeps %d s: %v", name, next.keepSeconds, err)
 		}
+	}
+}
+
+func TestSuccessorsUsersAreTheNewestWhateverTheClock(t *testing.T) {
+	t.Parallel()
+	const present = "user present on\n"
+	w := newWorld(t, 1, newMemory(), fleetName).run(0, 1, nil)
+	last := w.chain.last
+	w.follower = newFollower(w.archiver, fleetName)
+	must(t, w.takeOver(t.Context(), nil, map[string]int64{last.History: last.End}))
+	must(t, w.chain.storeUsers(w.chain.users.nextMicros((firstSecond-120)*1e6), []byte(present)))
+	w.upload()
+	if got, err := w.restore(replay.Request{}); err != nil || got.users != present {
+		t.Errorf("it gives %+v: %v", got, err)
 	}
 }
 

@@ -30,12 +30,17 @@ func (w *usersWatch) check(primary *remote.Node, store func(micros int64, text [
 	for _, line := range lines.Elems {
 		text = append(append(text, line.Str...), '\n')
 	}
-	w.micros = max(w.micros+1, primary.Info.Int("server_time_usec"))
-	if err := store(w.micros, text); err != nil {
+	if err := store(w.nextMicros(primary.Info.Int("server_time_usec")), text); err != nil {
 		return err
 	}
 	w.digest = digest
 	return nil
+}
+
+// nextMicros returns the time for the next users, which is later than that of the last whatever the clock shows.
+func (w *usersWatch) nextMicros(now int64) int64 {
+	w.micros = max(w.micros+1, now)
+	return w.micros
 }
 
 func (c *chain) storeUsers(micros int64, text []byte) error {
