@@ -89,7 +89,7 @@ func (c *chain) finish(s object.Segment) error {
 func (c *chain) noteUnknown(name string, offset int64) {
 	n := &object.Note{Offset: offset, Second: c.last.Next, Writer: c.id, Kind: object.UnknownCommand}
 	if c.progress.unknown.Swap(n) == nil {
-		c.log.Warn().Str("command", name).Msg("A restore does not know this command. If it is a renamed one, add " +
+		c.log.Warn().Str("command", name).Msg("A restore cannot run this command. If it is a renamed one, add " +
 			"--rename-command")
 	}
 }

@@ -10,6 +10,8 @@ import (
 	"valkey/archive/object"
 	"valkey/frontend/resp"
 	"valkey/server/repl"
+	"valkey/store"
+	"valkey/store/rdb"
 )
 
 const (
@@ -57,8 +59,10 @@ type cutter struct {
 type Commands struct {
 	// Known are those that a replay can run, in lower case.
 	Known map[string]bool
-	// Flushes are FLUSHALL and FLUSHDB.
-	Flushes []string
+	// Flushes are FLUSHALL and FLUSHDB, and Restores are RESTORE and RESTORE-ASKING.
+	Flushes, Restores []string
+	// Kinds are the types of values that a replay can hold.
+	Kinds *store.Kinds
 }
 
 func (c Commands) knows(name []byte) bool {
@@ -128,6 +132,11 @@ func (c *cutter) command() error {
 		}
 	}
 	err = c.in.pass(use)
+	if err == nil && slices.ContainsFunc(c.names.Restores, is) {
+		if moduleType, needsLibrary := rdb.LibraryType(c.in.payload, c.names.Kinds); needsLibrary {
+			unknown = "RESTORE of " + moduleType
+		}
+	}
 	if unknown != "" {
 		c.out.noteUnknown(unknown, c.in.offset)
 	}

@@ -1,6 +1,7 @@
 package follow
 
 import (
+	"encoding/binary"
 	"fmt"
 	"path"
 	"slices"
@@ -11,10 +12,25 @@ import (
 
 	"valkey/archive/object"
 	"valkey/archive/replay"
+	"valkey/frontend/resp"
 	"valkey/protocol/archival"
+	"valkey/store"
+	"valkey/store/rdb"
 )
 
 func newMemory() *memory { return &memory{objects: map[string][]byte{}} }
+
+// moduleNumber is the id of a C module's type, and a value that consists of one number.
+const moduleNumber = "\x81\xb5\xeb\x2d\xff\xfa\xdd\x6c\x01\x02\x05\x00"
+
+// moduleRestore replaces the key "m" by such a value.
+var moduleRestore = wire("SET m v") + restoreOf("\x07"+moduleNumber)
+
+func restoreOf(value string) string {
+	payload := binary.LittleEndian.AppendUint16([]byte(value), 11)
+	payload = binary.LittleEndian.AppendUint64(payload, rdb.Checksum(0, payload))
+	return string(resp.AppendCommand(nil, "RESTORE", "m", "0", string(payload), "REPLACE"))
+}
 
 // newSite returns a sound archive in one of the forms that it can have, perhaps beside another fleet's.
 func newSite(t *testing.T, seed uint64, last int, extra map[int]string) *world {
@@ -66,7 +82,7 @@ func brokenSite(t *testing.T, seed uint64) (w *world, last int, harm string) {
 	case 0:
 		return newSite(t, seed, 2*lastStep, nil), 2 * lastStep, "overdue bases"
 	case 1:
-		extra := map[int]string{lastStep - int(seed/40%4): "TS.ADD series 1"}
+		extra := map[int]string{lastStep - int(seed/40%4): []string{wire("TS.ADD series 1"), moduleRestore}[seed/40%2]}
 		return newSite(t, seed, lastStep, extra), lastStep, "an unknown command"
 	default:
 		w = newSite(t, seed, lastStep, nil)
@@ -309,9 +325,7 @@ func TestCutDownloadReplacesNoSegment(t *testing.T) {
 
 func TestOtherKeysCanBeRestoredBesideAModule(t *testing.T) {
 	t.Parallel()
-	// The key "m" has a value of a module's type, which consists of one number.
-	const moduleValue = "\x07\x01m\x81\xb5\xeb\x2d\xff\xfa\xdd\x6c\x01\x02\x05\x00"
-	for value, command := range map[string]string{moduleValue: "", "": "TS.ADD m"} {
+	for command, value := range map[string]string{"": "\x07\x01m" + moduleNumber, wire("TS.ADD m"): "", moduleRestore: ""} {
 		w := newWorld(t, 8, newMemory(), fleetName)
 		w.extraValue = value
 		w.run(0, 3, map[int]string{2: command})
@@ -322,6 +336,17 @@ func TestOtherKeysCanBeRestoredBesideAModule(t *testing.T) {
 		if got, err := w.restore(replay.Request{}); err != nil || got.step != 3 {
 			t.Errorf("without %q%s, it gives %+v: %v", value, command, got, err)
 		}
+	}
+}
+
+func TestRestoredDocumentRaisesNoAlarm(t *testing.T) {
+	t.Parallel()
+	const document = `{"a":1}`
+	id := binary.BigEndian.AppendUint64(nil, uint64(store.NewModuleID("ReJSON-RL", 3)))
+	value := fmt.Sprintf("\x07\x81%s\x05%c%s\x00", id, len(document), document)
+	w := newWorld(t, 8, newMemory(), fleetName).run(0, 3, map[int]string{2: restoreOf(value)})
+	if verdict, err := w.verdict(), w.verify(); verdict != archival.None || err != nil {
+		t.Errorf("the archiver says %s, and verify %v", verdict, err)
 	}
 }
 

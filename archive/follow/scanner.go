@@ -7,6 +7,7 @@ import (
 	"io"
 
 	"valkey/internal/integer"
+	"valkey/store/rdb"
 )
 
 // scanner reads the commands of a replication stream in pieces, so that a value of any size takes no memory.
@@ -17,11 +18,14 @@ type scanner struct {
 	// head is the current command up to the end of its name, and arguments the number of words after that.
 	head      []byte
 	arguments int64
+	// payload has the first bytes of the last command's third argument, which is the payload of a RESTORE.
+	payload []byte
 }
 
 const (
-	scanBytes    = 256 << 10
-	nameBytesMax = 4 << 10
+	scanBytes       = 256 << 10
+	nameBytesMax    = 4 << 10
+	payloadArgument = 3
 )
 
 var errStream = errors.New("the primary sends something else than a replication stream")
@@ -67,10 +71,15 @@ func (s *scanner) pass(use consumer) error {
 	if err := use(s.offset-int64(len(s.head)), s.head); err != nil {
 		return err
 	}
-	for range s.arguments {
+	s.payload = s.payload[:0]
+	for i := range s.arguments {
 		length, err := s.count('$', use)
 		if err != nil {
 			return err
+		}
+		if i+1 == payloadArgument {
+			head, _ := s.in.Peek(int(min(length, rdb.PayloadHeadBytes))) // The next read fails if this does.
+			s.payload = append(s.payload, head...)
 		}
 		if err := s.word(length, use); err != nil {
 			return err

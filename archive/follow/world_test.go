@@ -157,6 +157,9 @@ func newWorld(t *testing.T, seed uint64, p *memory, name string) *world {
 	}
 	a.Commands.Known, err = replay.KnownCommands(nil)
 	must(t, err)
+	a.Commands.Restores = []string{"RESTORE"}
+	a.Commands.Kinds, err = replay.KnownKinds()
+	must(t, err)
 	if w.random.IntN(2) == 0 {
 		key, err := age.GenerateX25519Identity() //nolint:staticcheck // Thousands of objects need a quick kind of key.
 		must(t, err)
@@ -181,7 +184,7 @@ func (w *world) run(first, last int, extra map[int]string) *world {
 			w.follow(wire(fmt.Sprintf("RENAME at:%d at:%d", step-1, step)))
 		}
 		if extra[step] != "" {
-			w.follow(wire(extra[step]))
+			w.follow(extra[step])
 		}
 		if step%baseSteps == 0 && step <= lastStep {
 			w.addBase(step)

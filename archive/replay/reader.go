@@ -18,6 +18,8 @@ import (
 	"valkey/server"
 	"valkey/server/aof"
 	"valkey/server/persist"
+	"valkey/store"
+	"valkey/store/kinds"
 	"valkey/store/rdb"
 )
 
@@ -47,6 +49,12 @@ func KnownCommands(renames []configs.Rename) (map[string]bool, error) {
 		known[strings.ToLower(r.To)] = true
 	}
 	return known, nil
+}
+
+// KnownKinds returns the types of values that a replay can hold.
+func KnownKinds() (*store.Kinds, error) {
+	all, err := store.NewKinds(kinds.All())
+	return &all, err
 }
 
 // replay runs a plan, and saves the keys in a dump, unless that is "".

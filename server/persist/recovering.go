@@ -59,7 +59,7 @@ func (s *Storage) Recoverer() *Recoverer {
 
 // Recover replays an AOF up to a point, and saves the result atomically as a dump.
 func (c *Recoverer) Recover(want Recovery) (got Recovered, err error) {
-	skipper := newSkipper(&c.engine.Cmds.Shared().Catalog)
+	skipper := newSkipper(&c.engine.Cmds.Shared().Catalog, c.store.Kinds())
 	authors, err := c.replayTo(want, skipper)
 	if err != nil {
 		return got, err

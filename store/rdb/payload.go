@@ -231,6 +231,22 @@ func unsummed(p []byte) bool {
 // PayloadType returns the type byte of a payload's value.
 func PayloadType(p []byte) Type { return Type(p[0]) }
 
+// PayloadHeadBytes is how much of a payload LibraryType needs: the type, and a module's id of 64 bits.
+const PayloadHeadBytes = 1 + 1 + 8
+
+// LibraryType returns the name of a module's type if a payload begins with a value that none of kinds can hold.
+func LibraryType(head []byte, kinds *store.Kinds) (name string, ok bool) {
+	if len(head) == 0 || PayloadType(head) != TypeModule2 {
+		return "", false
+	}
+	in := input{buf: head[1:], end: len(head) - 1}
+	n, err := in.count()
+	if id := store.ModuleID(n); err == nil && kinds.ModuleKind(id) == nil {
+		return id.Name(), true
+	}
+	return "", false
+}
+
 // ReadPayload reads the value in a payload whose footer has been verified: a string, or a value of one of kinds. It
 // also accepts a value of any module's type, whether or not that module is loaded; see Value.Loadable.
 func ReadPayload(p []byte, kinds *store.Kinds) (Value, error) {

@@ -56,6 +56,9 @@ func (s *settings) run(ctx context.Context, _ []string) (err error) {
 	if o.Commands.Known, err = replay.KnownCommands(s.reader.Renames); err != nil {
 		return err
 	}
+	if o.Commands.Kinds, err = replay.KnownKinds(); err != nil {
+		return err
+	}
 	// A variable lets a deployment say the same to archivers of every release.
 	if s.shortens || o.Shortening == follow.ShortensAlone && os.Getenv("VALKEY_ARCHIVE_SHORTEN") == "yes" {
 		o.Shortening = follow.AlwaysShortens

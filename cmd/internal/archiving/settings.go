@@ -50,7 +50,9 @@ const day = 24 * time.Hour
 func defaults() *settings {
 	return &settings{server: client.Local(), following: follow.Options{
 		Keep: 7 * day, BaseEvery: day, CheckEvery: 20 * time.Hour, Merges: true, SpoolMax: 4 << 30,
-		Commands:    follow.Commands{Flushes: []string{"FLUSHALL", "FLUSHDB"}},
+		Commands: follow.Commands{
+			Flushes: []string{"FLUSHALL", "FLUSHDB"}, Restores: []string{"RESTORE", "RESTORE-ASKING"},
+		},
 		SpoolFolder: cmp.Or(os.Getenv("TMPDIR"), "/var/tmp"), // /tmp is often in memory.
 	}}
 }
@@ -119,8 +121,10 @@ func renameOptions() options.Table[settings] {
 					return errors.New("it takes OLD=NEW, such as FLUSHALL=wipe")
 				}
 				s.reader.Renames = append(s.reader.Renames, configs.Rename{From: from, To: to})
-				if names := &s.following.Commands; slices.Contains(names.Flushes, strings.ToUpper(from)) {
-					names.Flushes = append(names.Flushes, to)
+				for _, names := range []*[]string{&s.following.Commands.Flushes, &s.following.Commands.Restores} {
+					if slices.Contains(*names, strings.ToUpper(from)) {
+						*names = append(*names, to)
+					}
 				}
 				return nil
 			}),
