@@ -135,6 +135,8 @@ type world struct {
 	// extraValue is added to the dump of each base.
 	extraValue   string
 	skipsUnknown bool
+	// cluster makes the fleet a shard. Its dumps have no slot map, so it is restored only alone.
+	cluster string
 }
 
 func must(t *testing.T, err error) {
@@ -233,7 +235,7 @@ func (w *world) addBase(step int) {
 	b := &catalog.Base{Base: object.Base{Offset: last.End, Second: last.Second}, Description: &object.Description{
 		Format: object.Format, History: last.History, Includes: map[string]int64{last.History: last.End},
 		Keys: int64(step + 2), Bytes: int64(len(dump)), Checksum: sum.Sum32(), Recipients: w.Recipients.Fingerprint(),
-		KeepSeconds: seconds(w.Keep), EverySeconds: seconds(w.BaseEvery),
+		KeepSeconds: seconds(w.Keep), EverySeconds: seconds(w.BaseEvery), Cluster: w.cluster,
 	}}
 	must(w.t, (&baser{keeper: w.keeper}).upload(w.t.Context(), b, stored, time.Now()))
 	w.chain.progress.addBase(b)

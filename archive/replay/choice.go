@@ -65,7 +65,7 @@ func (r *Reader) Choose(ctx context.Context, want Request) (*Choice, error) {
 	}
 	c := &Choice{Second: want.At, isLatest: want.At == 0}
 	if c.isLatest {
-		c.targets = withoutRemoved(latest(lines))
+		c.targets = r.withoutRemoved(ctx, latest(lines))
 	} else if c.targets, err = r.chooseAmongRepeated(ctx, lines, at(lines, want.At), want); err != nil {
 		return nil, err
 	} else if len(c.targets) == 0 {
@@ -128,13 +128,21 @@ func latest(lines []catalog.Line) (all []target) {
 	return all
 }
 
-// withoutRemoved leaves out a shard whose name a later one has taken.
-func withoutRemoved(shards []target) []target {
+// withoutRemoved leaves out a shard whose name a later one has taken, if it has ended without keys. Otherwise it has
+// lost its data, which may be what is wanted.
+func (r *Reader) withoutRemoved(ctx context.Context, shards []target) []target {
 	return slices.DeleteFunc(slices.Clone(shards), func(t target) bool {
-		return t.line.Cluster() != "" && len(t.chain.Faults) == 0 && slices.ContainsFunc(shards, func(later target) bool {
-			return later.chain.Label == t.chain.Label && later.goal.Second > t.goal.Second && !later.line.IsKinOf(t.line)
-		})
+		if t.line.Cluster() == "" || !slices.ContainsFunc(shards, t.isReplacedBy) {
+			return false
+		}
+		r.UI.Say("Checking whether %s, an earlier shard of that name, has ended with keys.", t.chain.Name)
+		got, err := r.quiet().recover(ctx, t, nil, "")
+		return err == nil && got.Keys == 0
 	})
+}
+
+func (t target) isReplacedBy(later target) bool {
+	return later.chain.Label == t.chain.Label && later.goal.Second > t.goal.Second && !later.line.IsKinOf(t.line)
 }
 
 // recent leaves out the shards whose chains have ended before the others.

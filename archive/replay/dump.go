@@ -45,6 +45,9 @@ func (r *Reader) Dump(ctx context.Context, c *Choice, keys []byte, file string) 
 		if errors.Is(err, dumps.ErrMoved) {
 			continue
 		}
+		if err == nil && c.isLatest {
+			r.noteLeftOut(c.targets, attempt.targets)
+		}
 		c.Second, c.targets = attempt.Second, attempt.targets
 		for _, t := range c.targets {
 			if err == nil && t.isStale(c.Second) {
@@ -57,6 +60,16 @@ func (r *Reader) Dump(ctx context.Context, c *Choice, keys []byte, file string) 
 		return got, err
 	}
 	return persist.Recovered{}, c.errIncomplete()
+}
+
+// noteLeftOut names the shards that have been removed, since one that was removed as dead has taken its keys along.
+func (r *Reader) noteLeftOut(all, taken []target) {
+	for _, t := range all {
+		if !slices.ContainsFunc(taken, func(other target) bool { return other.chain.Label == t.chain.Label }) {
+			r.UI.Say("Note: the shard %s is not part of this state. For the keys that it had, give --at a time up to %s.",
+				t.chain.Label, aof.FormatTime(t.goal.Second))
+		}
+	}
 }
 
 // isStale reports whether a shard's chain ends longer before a second than one without writes would.

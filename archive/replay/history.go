@@ -179,5 +179,6 @@ func errSeveral(chains []*catalog.Chain) error {
 	if slices.ContainsFunc(chains, func(c *catalog.Chain) bool { return c.Label != chains[0].Label }) {
 		fmt.Fprintf(&list, "\nA name of a primary chooses too, as in --fleet %s", chains[0].Label)
 	}
-	return fmt.Errorf("the archive has several histories, as of different fleets or after FORCE. Choose one:%s", &list)
+	return fmt.Errorf("the archive has several histories, as of different fleets, after FORCE, or after a shard has lost "+
+		"its data. Choose one:%s", &list)
 }

@@ -35,6 +35,13 @@ type Reader struct {
 	UI           *report.Console
 }
 
+// quiet returns a reader like r that prints nothing.
+func (r *Reader) quiet() *Reader {
+	q := *r
+	q.UI = r.UI.Quiet()
+	return &q
+}
+
 // KnownCommands returns the names that a replay can run, in lower case.
 func KnownCommands(renames []configs.Rename) (map[string]bool, error) {
 	table, err := server.RecoveryCommands()
@@ -158,6 +165,8 @@ func (r *Reader) unreachable(ctx context.Context, chains []*catalog.Chain, secon
 	}
 	advice := "No other time can be restored either"
 	switch {
+	case before == 0 && after == 0 && catalog.Line(chains).Cluster() != "":
+		advice = "No other time with the shard " + chains[0].Label + " can be restored either"
 	case before != 0 && after != 0:
 		advice = fmt.Sprintf("The nearest good times are %s and %s", aof.FormatTime(before), aof.FormatTime(after))
 	case before != 0 || after != 0:

@@ -93,9 +93,7 @@ func (r *Reader) checkSlots(ctx context.Context, c *Choice, scratch string) (fau
 	}
 	defer func() { _ = os.RemoveAll(folder) }() // It has only copies.
 	r.UI.Say("Checking that the shards have each slot.")
-	quiet := *r
-	quiet.UI = r.UI.Quiet()
-	if _, err := quiet.Dump(ctx, c, []byte{}, filepath.Join(folder, "dump.rdb")); err != nil {
+	if _, err := r.quiet().Dump(ctx, c, []byte{}, filepath.Join(folder, "dump.rdb")); err != nil {
 		return []error{err}
 	}
 	for _, t := range c.targets {
