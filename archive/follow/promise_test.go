@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"filippo.io/age"
 
@@ -379,6 +380,29 @@ func TestArchivedFleetTakesAnotherOnesDataOnlyByName(t *testing.T) {
 	}
 	_, err := w.restore(replay.Request{Own: []string{"shop"}, Fleet: "staging"})
 	must(t, err)
+}
+
+func TestSecondsThatANewChainRepeatsCanBeRestored(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, 7, newMemory(), fleetName).run(0, 3, nil)
+	end := w.chain.last.End
+	w.chain.releaseFile()
+	w.chain = w.newChain(object.ChainName(fleetName, time.Unix(firstSecond, 0), 99), object.Segment{End: end})
+	w.chain.last.History, w.keeper.chain = fmt.Sprintf("%040x", w.id), w.chain.name
+	w.run(0, 1, nil).follow(wire("SET accident v", "SET further v") + stamp(secondOf(1)+2))
+	w.upload()
+	for _, c := range []struct {
+		want replay.Request
+		step int
+	}{
+		{replay.Request{At: secondOf(1) + 1}, 1},
+		{replay.Request{At: secondOf(1) + 1, Later: true}, 3},
+		{replay.Request{At: secondOf(1) + 1, Chains: []string{w.chain.name}}, 3},
+	} {
+		if got, err := w.restore(c.want); err != nil || got.step != c.step {
+			t.Errorf("%+v gives %+v: %v", c.want, got, err)
+		}
+	}
 }
 
 func TestSecondsOfAClockThatSteppedBackCanBeRestored(t *testing.T) {

@@ -55,6 +55,7 @@ func TestSuccessorsUsersAreTheNewestWhateverTheClock(t *testing.T) {
 	const present = "user present on\n"
 	w := newWorld(t, 1, newMemory(), fleetName).run(0, 1, nil)
 	last := w.chain.last
+	w.chain.releaseFile()
 	w.follower = newFollower(w.archiver, fleetName)
 	must(t, w.takeOver(t.Context(), nil, map[string]int64{last.History: last.End}))
 	must(t, w.chain.storeUsers(w.chain.users.nextMicros((firstSecond-120)*1e6), []byte(present)))

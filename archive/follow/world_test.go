@@ -174,7 +174,7 @@ func newWorld(t *testing.T, seed uint64, p *memory, name string) *world {
 		archiver: a, group: group, chain: w.chain.name, progress: w.chain.progress, health: w.chain.health,
 		sums: &w.sums, keepSeconds: seconds(a.Keep), log: a.Log,
 	}
-	t.Cleanup(w.chain.releaseFile)
+	t.Cleanup(func() { w.chain.releaseFile() })
 	return w
 }
 

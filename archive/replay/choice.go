@@ -47,6 +47,8 @@ type Choice struct {
 	// shards has all lines of the cluster, also those without a target. It is nil if one dump is the whole result.
 	shards   []catalog.Line
 	isLatest bool
+	// isLater chooses the last of several chains that have a second.
+	isLater bool
 }
 
 // Choose finds the state that is asked for. It never picks among unrelated fleets, as the newest may be an empty one.
@@ -63,10 +65,10 @@ func (r *Reader) Choose(ctx context.Context, want Request) (*Choice, error) {
 		return nil, fmt.Errorf("%s has an archive, but %s has only that of %s. To restore that here, add --fleet %[3]s",
 			want.Own[0], r.Catalog, lines[0][0].Label)
 	}
-	c := &Choice{Second: want.At, isLatest: want.At == 0}
+	c := &Choice{Second: want.At, isLatest: want.At == 0, isLater: want.Later || want.namesChainWith(lines, want.At)}
 	if c.isLatest {
 		c.targets = r.withoutRemoved(ctx, latest(lines))
-	} else if c.targets, err = r.chooseAmongRepeated(ctx, lines, at(lines, want.At), want); err != nil {
+	} else if c.targets, err = r.chooseAmongRepeated(ctx, lines, want, c.isLater); err != nil {
 		return nil, err
 	} else if len(c.targets) == 0 {
 		return nil, r.unreachable(ctx, slices.Concat(lines...), want.At, whyNot(lines, want.At, time.Now()))
@@ -151,15 +153,18 @@ func recent(shards []target) []target {
 	return slices.DeleteFunc(slices.Clone(shards), func(t target) bool { return t.isStale(last) })
 }
 
-// at returns the newest chain of each line that has a second.
-func at(lines []catalog.Line, second int64) (all []target) {
+// at returns the chain of each line that has a second. If that has come in several chains, later chooses the last.
+func at(lines []catalog.Line, second int64, later bool) (all []target) {
 	for _, l := range lines {
-		i := slices.IndexFunc(l, func(c *catalog.Chain) bool {
+		var found *catalog.Chain
+		for _, c := range l {
 			first, last, _ := c.Period()
-			return first <= second && second <= last
-		})
-		if i >= 0 && !slices.ContainsFunc(all, func(t target) bool { return t.chain == l[i] }) {
-			all = append(all, target{l, l[i], catalog.EndOf(second)})
+			if first <= second && second <= last && (found == nil || !later && repeatsSeconds(found, c)) {
+				found = c
+			}
+		}
+		if found != nil && !slices.ContainsFunc(all, func(t target) bool { return t.chain == found }) {
+			all = append(all, target{l, found, catalog.EndOf(second)})
 		}
 	}
 	return all

@@ -82,12 +82,14 @@ func (t target) errStale(second int64) error {
 
 func (r *Reader) checkNoShardInGap(ctx context.Context, c *Choice) error {
 	for _, l := range c.shards {
-		if first, last := period(l); first <= c.Second && c.Second <= last && at([]catalog.Line{l}, c.Second) == nil {
+		if first, last := period(l); first <= c.Second && c.Second <= last && !hasSecond(l, c.Second) {
 			return r.unreachable(ctx, l, c.Second, "it is in a gap of the shard "+l[0].Label)
 		}
 	}
 	return nil
 }
+
+func hasSecond(l catalog.Line, second int64) bool { return at([]catalog.Line{l}, second, true) != nil }
 
 func period(l catalog.Line) (first, last int64) {
 	first, _, _ = l[len(l)-1].Period()
@@ -107,7 +109,7 @@ func (c *Choice) attempts() (all []Choice) {
 		second--
 	}
 	for ; second >= c.Second-stepsBackMax; second-- {
-		targets := at(c.shards, second)
+		targets := at(c.shards, second, c.isLater)
 		for _, l := range c.shards {
 			if _, last := period(l); last < second && second <= last+idleSecondsMax {
 				targets = append(targets, target{l, l[0], l[0].Latest()})
