@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"valkey/archive/place"
 	"valkey/testenv/fakes3"
@@ -95,7 +96,14 @@ func wantObject(t *testing.T, p place.Place, name string, want []byte) {
 
 func wantList(t *testing.T, p place.Place, folder string, want ...place.Entry) {
 	t.Helper()
-	if got, err := p.List(t.Context(), folder); err != nil || !slices.Equal(got, want) {
+	got, err := p.List(t.Context(), folder)
+	for i, e := range got {
+		if !e.IsFolder && time.Since(e.StoredAt).Abs() > time.Hour {
+			t.Errorf("%s was stored at %v", e.Name, e.StoredAt)
+		}
+		got[i].StoredAt = time.Time{}
+	}
+	if err != nil || !slices.Equal(got, want) {
 		t.Errorf("%q has %v, want %v: %v", folder, got, want, err)
 	}
 }

@@ -205,7 +205,7 @@ func (f *folder) list(name string) ([]Entry, error) {
 		case info.IsDir():
 			entries = append(entries, Entry{Name: file.Name(), IsFolder: true})
 		default:
-			entries = append(entries, Entry{Name: file.Name(), Bytes: info.Size()})
+			entries = append(entries, Entry{Name: file.Name(), Bytes: info.Size(), StoredAt: info.ModTime()})
 		}
 	}
 	return entries, f.checkRoot()

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"valkey/archive/catalog"
 	"valkey/cli/report"
@@ -86,7 +87,7 @@ func (r *Reader) judge(ctx context.Context, fleet []catalog.Line, want Request, 
 }
 
 // checkSlots makes the dump of a cluster without its keys, which fails as the real one would if a slot is missing.
-func (r *Reader) checkSlots(ctx context.Context, c *Choice, scratch string) (faults []error) {
+func (r *Reader) checkSlots(ctx context.Context, c *Choice, scratch string) []error {
 	folder, err := makeSmallFolder(scratch)
 	if err != nil {
 		return []error{fmt.Errorf("cannot check the slots without a folder for temporary files: see --spool: %w", err)}
@@ -96,9 +97,31 @@ func (r *Reader) checkSlots(ctx context.Context, c *Choice, scratch string) (fau
 	if _, err := r.quiet().Dump(ctx, c, []byte{}, filepath.Join(folder, "dump.rdb")); err != nil {
 		return []error{err}
 	}
-	for _, t := range c.targets {
-		if t.isStale(c.Second) {
+	return r.stoppedShards(ctx, c)
+}
+
+// stoppedShards returns a fault for each shard that ends before the others, by the place's clock too. The dates alone
+// cannot tell that from a primary whose clock is behind.
+func (r *Reader) stoppedShards(ctx context.Context, c *Choice) (faults []error) {
+	if len(recent(c.targets)) == len(c.targets) {
+		return nil
+	}
+	storedAt := make([]time.Time, len(c.targets))
+	for i, t := range c.targets {
+		var err error
+		if storedAt[i], err = t.chain.TailStoredAt(ctx); err != nil {
+			return []error{err}
+		}
+	}
+	last := slices.MaxFunc(storedAt, time.Time.Compare)
+	for i, t := range c.targets {
+		switch {
+		case !t.isStale(c.Second):
+		case storedAt[i].IsZero() || last.Sub(storedAt[i]) > idleSecondsMax*time.Second:
 			faults = append(faults, t.errStale(c.Second))
+		default:
+			r.UI.Say("Warning: %v, although it was stored as late as they were. The primaries' clocks differ, or this is a "+
+				"copy of an archive in which that shard has stopped.", t.errStale(c.Second))
 		}
 	}
 	return faults

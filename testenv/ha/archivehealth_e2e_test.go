@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"valkey/archive/object"
 	"valkey/testenv"
 	"valkey/testenv/fakes3"
 	"valkey/testenv/ha"
@@ -109,6 +110,34 @@ func TestSlowPlaceGetsBundles(t *testing.T) {
 	a.read("verify")
 	if !hasBundle.Load() {
 		t.Error("each second has had a request of its own, which cannot keep up")
+	}
+}
+
+// TestVerifyTellsAStoppedShardFromASlowClock ends one shard's chain early. If its last file is as new as the other's,
+// that is what a clock which is behind would leave.
+func TestVerifyTellsAStoppedShardFromASlowClock(t *testing.T) {
+	t.Parallel()
+	op, c := startRecordedCluster(t, 2)
+	a := inFolder(t)
+	archiver := a.start(op.Fleet)
+	a.await(c.Shards...)
+	segments := func() []string {
+		files, _ := filepath.Glob(filepath.Join(a.place, c.Shards[1].Name()+"-*", "log", "*", "*"))
+		return files
+	}
+	early := segments()
+	op.check(testenv.Pause(t.Context(), (object.IdleSeconds+4)*time.Second))
+	a.await(c.Shards...)
+	archiver.Stop(t)
+	for _, file := range segments()[len(early):] {
+		op.check(os.Remove(file))
+	}
+	if out, err := a.try("verify"); err == nil || !strings.Contains(out, "before the others") {
+		t.Errorf("with a stopped shard, verify gives %v:\n%s", err, out)
+	}
+	op.check(os.Chtimes(early[len(early)-1], time.Time{}, time.Now()))
+	if out := a.read("verify"); !strings.Contains(out, "clocks differ") {
+		t.Errorf("with a slow clock, verify says:\n%s", out)
 	}
 }
 
