@@ -52,6 +52,8 @@ type archiver struct {
 	pace func(ctx context.Context, bytes int)
 	// hasStoodBy is set once another archiver of the place was seen at work, for any primary.
 	hasStoodBy atomic.Bool
+	// beside has the goroutines that followAll waits for.
+	beside sync.WaitGroup
 	// baseTurn lets one base be taken at a time.
 	baseTurn chan struct{}
 }
@@ -100,8 +102,7 @@ func (w watchedPlace) Put(ctx context.Context, name string, content *io.SectionR
 
 // followAll keeps a follower running for each primary, as shards come and go.
 func (a *archiver) followAll(ctx context.Context) {
-	var running sync.WaitGroup
-	defer running.Wait()
+	defer a.beside.Wait()
 	stops, namedAt := map[string]context.CancelFunc{}, map[string]time.Time{}
 	asking := trouble{log: a.Log, what: "Asking the sentinels"}
 	for ; ctx.Err() == nil; pause(ctx, discoveryPeriod) {
@@ -112,7 +113,7 @@ func (a *archiver) followAll(ctx context.Context) {
 			if stops[name] == nil {
 				own, stop := context.WithCancel(ctx)
 				stops[name] = stop
-				running.Go(func() { newFollower(a, name).run(own) }) // The goroutine ends with own.
+				a.beside.Go(func() { newFollower(a, name).run(own) }) // The goroutine ends with own.
 			}
 		}
 		for name, stop := range stops {

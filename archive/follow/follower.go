@@ -111,7 +111,7 @@ func (f *follower) attempt(ctx context.Context) error {
 	isAhead := func(a sentinels.Archive) bool { return a.Place == f.placeID && a.Offset > f.chain.last.End }
 	if f.chain != nil && slices.ContainsFunc(primary.Info.Archives(), isAhead) { // Another has worked meanwhile.
 		f.setChain(nil)
-		f.hasStoodBy.Store(true)
+		f.noteStandingBy(ctx)
 	}
 	second := primary.Another()
 	defer second.Close()
@@ -176,7 +176,7 @@ func (f *follower) standBy(ctx context.Context, primary sentinels.Row) {
 	}
 	f.setChain(nil)
 	f.standsBy, f.beginsAnew = true, false
-	f.hasStoodBy.Store(true)
+	f.noteStandingBy(ctx)
 }
 
 // warnEarly says now, and not only when the active archiver has died, if this one could not take over.

@@ -5,10 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path"
 	"slices"
 	"time"
 
 	"valkey/archive/catalog"
+	"valkey/archive/object"
+	"valkey/archive/place"
 	"valkey/cli/report"
 	"valkey/cli/sentinels"
 )
@@ -21,7 +24,8 @@ type Shortening uint8
 const (
 	// NeverShortens is for a Keep that the operator has not clearly asked for.
 	NeverShortens Shortening = iota
-	// ShortensAlone is for one that applies unless this archiver has stood by for another, whose options may be newer.
+	// ShortensAlone is for one that applies unless an archiver with that Keep has stood by for another, whose options
+	// may be newer.
 	ShortensAlone
 	// AlwaysShortens is for one that the operator insists on.
 	AlwaysShortens
@@ -47,7 +51,7 @@ func (f *follower) takeOver(ctx context.Context, primary sentinels.Row, historie
 	if longest != nil && longest.WithheldSettings() != nil {
 		return fmt.Errorf("cannot tell the archive's encryption and retention: %w", longest.WithheldSettings())
 	}
-	if f.keepSeconds, err = f.inherit(former); err != nil {
+	if f.keepSeconds, err = f.inherit(ctx, former); err != nil {
 		return err
 	}
 	if longest != nil {
@@ -106,7 +110,7 @@ func lastBase(chains []*catalog.Chain, counts func(*catalog.Chain) bool) (last *
 }
 
 // inherit holds the options against the settings of the former base, and returns the retention that applies.
-func (f *follower) inherit(former *catalog.Base) (keepSeconds int64, err error) {
+func (f *follower) inherit(ctx context.Context, former *catalog.Base) (keepSeconds int64, err error) {
 	keepSeconds = seconds(f.Keep)
 	if former == nil {
 		return keepSeconds, nil
@@ -125,13 +129,48 @@ func (f *follower) inherit(former *catalog.Base) (keepSeconds int64, err error) 
 	}
 	log := f.log.With().Str("archive", sayDuration(time.Duration(former.KeepSeconds)*time.Second)).
 		Str("archiver", sayDuration(f.Keep)).Logger()
-	if f.Shortening == AlwaysShortens || f.Shortening == ShortensAlone && !f.hasStoodBy.Load() {
+	mayShorten, err := f.mayShorten(ctx)
+	if err != nil {
+		return 0, err
+	}
+	if mayShorten {
 		log.Warn().Msg("This archiver shortens the retention, as --keep asks")
 		return keepSeconds, nil
 	}
 	log.Warn().Msg("The archive has a longer retention than this archiver, and keeps it. To shorten it, give --keep " +
 		"together with --shorten")
 	return former.KeepSeconds, nil
+}
+
+func (a *archiver) mayShorten(ctx context.Context) (bool, error) {
+	if a.Shortening != ShortensAlone || a.hasStoodBy.Load() {
+		return a.Shortening == AlwaysShortens, nil
+	}
+	isMarked, err := a.hasStandbyMark(ctx)
+	return !isMarked, err
+}
+
+func (a *archiver) hasStandbyMark(ctx context.Context) (bool, error) {
+	marks, err := a.Place.List(ctx, object.StandbysFolder)
+	isOwn := func(e place.Entry) bool { return e.Name == path.Base(object.StandbyMark(seconds(a.Keep))) }
+	return slices.ContainsFunc(marks, isOwn), err
+}
+
+// noteStandingBy remembers that another archiver was at work. The place remembers it too, since a restarted archiver
+// may be the first to reach the primary.
+func (a *archiver) noteStandingBy(ctx context.Context) {
+	if a.hasStoodBy.Swap(true) || a.Shortening != ShortensAlone {
+		return
+	}
+	a.beside.Go(func() { // The goroutine ends with ctx at the latest.
+		marking := trouble{log: a.Log, what: "Noting that this archiver stands by"}
+		_ = marking.retry(ctx, func() error { // That fails only if ctx ends.
+			if isMarked, err := a.hasStandbyMark(ctx); err != nil || isMarked {
+				return err
+			}
+			return a.Place.Put(ctx, object.StandbyMark(seconds(a.Keep)), object.Section(nil))
+		})
+	})
 }
 
 // sayDuration names the unit, since 6m may have been meant as months.

@@ -39,8 +39,12 @@ func TestSuccessorWeakensNothingByAccident(t *testing.T) {
 		other.run(0, baseSteps, nil)
 
 		c.options.Group, c.options.Place = first.Group, first.place
+		if c.standsBy { // It is then restarted.
+			standby := &archiver{Options: c.options}
+			standby.noteStandingBy(t.Context())
+			standby.beside.Wait()
+		}
 		next := newFollower(&archiver{Options: c.options}, fleetName)
-		next.hasStoodBy.Store(c.standsBy)
 		last := first.chain.last
 		err := next.takeOver(t.Context(), nil, map[string]int64{last.History: last.End})
 		if errors.Is(err, errWouldBePlain) != (c.want == 0) || next.keepSeconds != seconds(c.want) ||

@@ -37,3 +37,11 @@ func ParseNote(file string) (n Note, ok bool) {
 	_, _ = fmt.Sscanf(file, noteFormat, &n.Offset, &n.Second, &n.Writer, &n.Kind) // The comparison catches every error.
 	return n, file == path.Base(n.Name(""))
 }
+
+// StandbysFolder is beside the chains, and has the objects of [StandbyMark]. Release 0.8.0 ignores it.
+const StandbysFolder = "standbys"
+
+// StandbyMark names an empty object, which says that an archiver with that retention has stood by for another.
+func StandbyMark(keepSeconds int64) string {
+	return path.Join(StandbysFolder, fmt.Sprint("keep-", keepSeconds))
+}
