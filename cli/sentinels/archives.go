@@ -54,6 +54,9 @@ func (r Row) Archives() []Archive {
 	}
 }
 
+// IsUnheard reports whether the primary knows of the archive only from the sentinels.
+func (a Archive) IsUnheard() bool { return a.isUnheard }
+
 // line is the line of `status`, for one of so many archives.
 func (a Archive) line(archives int) string {
 	age := time.Duration(a.AgeSeconds) * time.Second

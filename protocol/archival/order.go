@@ -35,8 +35,8 @@ func ParsePlaces(text string) (p Places) {
 
 const orderPrefix = "archives:"
 
-// Order returns the command with which a sentinel has a primary expect archives. The sentinels' user may already run
-// it. Orders may be lost, late or repeated.
+// Order returns the command with which a sentinel sets the archives that a primary expects. The sentinels' user may
+// already run it. Orders may be lost, late or repeated, since the next INFO leads to another if need be.
 func Order(p Places) []string { return []string{"SLAVEOF", "SYNC", orderPrefix + p.String()} }
 
 // ParseOrder reads the last word of an [Order].

@@ -49,11 +49,8 @@ func (a *archivist) run() {
 // report that the archive is forgotten.
 func (a *archivist) observed() archival.Places {
 	f := a.judge.Fleet
-	told := &f.Primary.Profile
-	places := slices.DeleteFunc(slices.Clone(f.Agreed.Archives), func(place uint64) bool {
-		return slices.Contains(told.Forgotten, place)
-	})
-	for _, s := range told.Archives {
+	places := unforgotten(f)
+	for _, s := range f.Primary.Profile.Archives {
 		if s.Archiver != 0 && s.Fault != "" && !slices.Contains(places, s.Place) {
 			places = append(places, s.Place)
 		}
@@ -61,30 +58,50 @@ func (a *archivist) observed() archival.Places {
 	return places[max(len(places)-archival.PlacesMax, 0):]
 }
 
-func (a *archivist) remind(p *observe.Server) {
-	lacking := slices.DeleteFunc(a.expected(), func(place uint64) bool {
-		return slices.Contains(p.Profile.Forgotten, place) ||
-			slices.ContainsFunc(p.Profile.Archives, func(s archival.State) bool { return s.Place == place })
+// unforgotten returns the archives in a fleet's record that its primary has not been told to forget.
+func unforgotten(f *observe.Fleet) archival.Places {
+	return slices.DeleteFunc(slices.Clone(f.Agreed.Archives), func(place uint64) bool {
+		return slices.Contains(f.Primary.Profile.Forgotten, place)
 	})
-	if len(lacking) == 0 {
+}
+
+// remind corrects what the primary expects. Only the leader takes an archive away, as another sentinel may lag.
+func (a *archivist) remind(p *observe.Server) {
+	var told archival.Places
+	wanted := a.expected()
+	for _, s := range p.Profile.Archives {
+		if s.IsUnheard {
+			told = append(told, s.Place)
+		} else {
+			wanted = slices.DeleteFunc(wanted, func(place uint64) bool { return place == s.Place })
+		}
+	}
+	if !a.judge.Fleet.Leads() {
+		wanted = append(wanted, told...)
+	}
+	slices.Sort(told)
+	slices.Sort(wanted)
+	wanted = slices.Compact(wanted)
+	if wanted = wanted[:min(len(wanted), archival.PlacesMax)]; slices.Equal(wanted, told) {
 		return
 	}
 	run := p.RunID
-	p.Inquire(archival.Order(lacking), func(r observe.Reply) {
+	p.Inquire(archival.Order(wanted), func(r observe.Reply) {
 		if strings.HasPrefix(r.Text, "-ERR") {
 			a.refusedBy = run
 		}
 	})
 }
 
-// expected returns the archives of the fleet, or of any shard of its cluster.
+// expected returns the archives of the fleet, or of any shard of its cluster. So a shard can forget an archive only
+// together with all others.
 func (a *archivist) expected() archival.Places {
 	own := a.judge.Fleet.Agreed
-	places := slices.Clone(own.Archives)
+	places := unforgotten(a.judge.Fleet)
 	if own.Shard.ID != "" {
 		for _, w := range a.watches {
 			if other := w.fleet.Agreed; other != nil && other.Shard.ID != "" && other.Shard.Cluster() == own.Shard.Cluster() {
-				places = append(places, other.Archives...)
+				places = append(places, unforgotten(w.fleet)...)
 			}
 		}
 	}

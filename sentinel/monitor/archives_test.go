@@ -36,7 +36,7 @@ func TestShardExpectsTheArchivesOfItsCluster(t *testing.T) {
 	fleet := func(shard string, place uint64) *watch {
 		agreed := &ledger.Primary{Archives: archival.Places{place}}
 		agreed.Shard.Identity = shardlist.Identity{ID: shard}
-		return &watch{fleet: &observe.Fleet{Agreed: agreed}}
+		return &watch{fleet: &observe.Fleet{Agreed: agreed, Primary: &observe.Server{}}}
 	}
 	w.archivist.watches = map[string]*watch{
 		"a shard": fleet(stagedShard.ID[:39]+"6", 1), "another cluster": fleet("s"+strings.Repeat("7", 39), 2),

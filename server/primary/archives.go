@@ -16,7 +16,7 @@ type toldArchives struct {
 	history string
 	// expected has the Unix time at which the sentinels have named each place.
 	expected map[uint64]int64
-	// forgotten keeps the sentinels from naming a place again before they have forgotten it too.
+	// forgotten tells the sentinels to drop those places from this fleet's record. Another shard's may still have them.
 	forgotten archival.Places
 }
 
@@ -32,14 +32,13 @@ func (as *Archivers) current() *toldArchives {
 	return t
 }
 
-// ExpectArchives makes a primary report those archives, unless it was told to forget them.
+// ExpectArchives sets which archives a primary reports beside those that have reached it.
 func (as *Archivers) ExpectArchives(places archival.Places) {
-	t := as.current()
+	t, expected := as.current(), map[uint64]int64{}
 	for _, place := range places {
-		if t.expected[place] == 0 && !slices.Contains(t.forgotten, place) && len(t.expected) < archival.PlacesMax {
-			t.expected[place] = as.p.Engine.Wall().Seconds()
-		}
+		expected[place] = cmp.Or(t.expected[place], as.p.Engine.Wall().Seconds())
 	}
+	t.expected = expected
 }
 
 // Archives returns the state of each known archive, and the places that were forgotten.

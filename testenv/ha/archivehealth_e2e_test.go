@@ -56,6 +56,30 @@ func TestArchiveIsExpectedAfterARestartOfEverything(t *testing.T) {
 	awaitRecord(t, op.Fleet, "archive", false)
 }
 
+func TestShardForgetsAnArchiveOnlyWithTheOthers(t *testing.T) {
+	t.Parallel()
+	op, c := startRecordedCluster(t, 2)
+	a, unreached := inFolder(t), c.Shards[1].Settle(t)
+	op.ask(unreached, "ACL", "SETUSER", "default", "-psync", "-sync")
+	archiver := a.start(op.Fleet)
+	a.await(op.Fleet)
+	op.awaitReply(unreached, "unheard=1", "INFO")
+	forget := func() string {
+		out, err := a.command("forget", sentinelsOf(op.Fleet)).CombinedOutput()
+		op.check(err)
+		return string(out)
+	}
+	if out := forget(); !strings.Contains(out, "still expects") {
+		t.Errorf("while the archiver runs, it gives:\n%s", out)
+	}
+	op.awaitReply(unreached, "unheard=1", "INFO")
+	archiver.Stop(t)
+	forget()
+	testenv.Eventually(t, testenv.Patience, "the shard expecting no archive", func() bool {
+		return !strings.Contains(op.ask(unreached, "INFO"), "archive0")
+	})
+}
+
 func TestArchiverFindsDamageAndTakesABase(t *testing.T) {
 	t.Parallel()
 	op, a := newOperator(t, ha.Options{Strict: true}, nil), inFolder(t)

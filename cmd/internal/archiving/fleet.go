@@ -3,7 +3,6 @@ package archiving
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"slices"
 	"time"
@@ -14,10 +13,7 @@ import (
 	"valkey/archive/object"
 	"valkey/archive/place"
 	"valkey/archive/replay"
-	"valkey/cli/remote"
-	"valkey/cli/report"
 	"valkey/cli/sentinels"
-	"valkey/protocol/archival"
 )
 
 const sentinelPassword = "VALKEYCLI_SENTINEL_AUTH"
@@ -82,64 +78,4 @@ func describeTarget(want *replay.Request, group *sentinels.Group) error {
 		}
 	}
 	return err
-}
-
-func (s *settings) forget(context.Context, []string) error {
-	group, err := s.group()
-	if err != nil {
-		return err
-	}
-	names, err := follow.Primaries(group)
-	for _, name := range names {
-		err = errors.Join(err, forgetOn(group.For(name)))
-	}
-	return err
-}
-
-func forgetOn(fleet *sentinels.Group) error {
-	primary, err := follow.Primary(fleet)
-	if err != nil {
-		return err
-	}
-	defer primary.Close()
-	awaitAgreement(fleet, primary) // After a restart, the sentinels have yet to tell the primary.
-	if err := primary.Refresh(); err != nil {
-		return err
-	}
-	known := int64(len(primary.Info.Archives()))
-	if known == 0 {
-		fmt.Printf("%s knows of no archive.\n", fleet.Name())
-		return nil
-	}
-	forgotten, err := primary.Do("REPLCONF", "ARCHIVES", "FORGET")
-	if err != nil {
-		return err
-	}
-	fmt.Printf("%s has forgotten %s, and keeps %d whose archiver runs.\n", fleet.Name(),
-		report.Count(forgotten.Int, "archive"), known-forgotten.Int)
-	if !awaitAgreement(fleet, primary) {
-		fmt.Println("Warning: the sentinels have not recorded that yet. If the warning returns, run this again.")
-	}
-	return nil
-}
-
-// awaitAgreement waits until the primary knows every archive that the sentinels expect, and reports whether it does.
-func awaitAgreement(fleet *sentinels.Group, primary *remote.Node) bool {
-	// Outside strict mode the sentinels read INFO every ten seconds.
-	const patience, step = 15 * time.Second, 100 * time.Millisecond
-	for deadline := time.Now().Add(patience); time.Now().Before(deadline); time.Sleep(step) {
-		all, err := fleet.Watched()
-		i := slices.IndexFunc(all, func(p sentinels.Row) bool { return p["name"] == fleet.Name() })
-		if err != nil || i < 0 || primary.Refresh() != nil {
-			return false
-		}
-		isUnknown := func(place uint64) bool {
-			isIt := func(a sentinels.Archive) bool { return a.Place == archival.Places{place}.String() }
-			return !slices.ContainsFunc(primary.Info.Archives(), isIt)
-		}
-		if !slices.ContainsFunc(archival.ParsePlaces(all[i]["archives"]), isUnknown) {
-			return true
-		}
-	}
-	return false
 }

@@ -14,7 +14,7 @@ import (
 type Archives interface {
 	// ForgetArchives makes the fleet forget the archives that have no archiver, and returns their number.
 	ForgetArchives() (int, error)
-	// ExpectArchives makes a primary report those archives, unless it was told to forget them.
+	// ExpectArchives sets which archives a primary reports beside those that have reached it.
 	ExpectArchives(places archival.Places)
 }
 
