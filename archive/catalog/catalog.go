@@ -46,11 +46,11 @@ func Find(ctx context.Context, p place.Place) (*Catalog, error) {
 	return a, err
 }
 
-// Add lists the chains with the wanted labels, and moves them from Unlisted to Chains.
+// Add lists the chains with the wanted labels, and moves them from Unlisted to Chains. After an error, Chains has
+// none of them.
 func (a *Catalog) Add(ctx context.Context, wants func(label string) bool) error {
 	added := slices.DeleteFunc(slices.Clone(a.Unlisted), func(c *Chain) bool { return !wants(c.Label) })
 	a.Unlisted = slices.DeleteFunc(a.Unlisted, func(c *Chain) bool { return wants(c.Label) })
-	a.Chains = append(a.Chains, added...)
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	turns := make(chan struct{}, chainsAtOnce)
@@ -65,7 +65,11 @@ func (a *Catalog) Add(ctx context.Context, wants func(label string) bool) error 
 		})
 	}
 	listing.Wait()
-	return context.Cause(ctx)
+	if err := context.Cause(ctx); err != nil {
+		return err
+	}
+	a.Chains = append(a.Chains, added...)
+	return nil
 }
 
 // Chain returns the listed chain with a name, or nil.

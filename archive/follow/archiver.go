@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"sync"
@@ -52,6 +53,8 @@ type archiver struct {
 	pace func(ctx context.Context, bytes int)
 	// hasStoodBy is set once another archiver of the place was seen at work, for any primary.
 	hasStoodBy atomic.Bool
+	// labels are those of the primaries that are followed, in order. They are nil until the sentinels have answered.
+	labels atomic.Pointer[[]string]
 	// beside has the goroutines that followAll waits for.
 	beside sync.WaitGroup
 	// baseTurn lets one base be taken at a time.
@@ -110,6 +113,9 @@ func (a *archiver) followAll(ctx context.Context) {
 		asking.note(err)
 		for _, name := range names {
 			namedAt[name] = time.Now()
+		}
+		a.setLiving(slices.Collect(maps.Keys(namedAt)))
+		for _, name := range names {
 			if stops[name] == nil {
 				own, stop := context.WithCancel(ctx)
 				stops[name] = stop
@@ -124,6 +130,22 @@ func (a *archiver) followAll(ctx context.Context) {
 			}
 		}
 	}
+}
+
+func (a *archiver) setLiving(names []string) {
+	labels := make([]string, len(names))
+	for i, name := range names {
+		labels[i] = object.Label(name)
+	}
+	slices.Sort(labels)
+	a.labels.Store(&labels)
+}
+
+func (a *archiver) living() []string {
+	if labels := a.labels.Load(); labels != nil {
+		return *labels
+	}
+	return nil
 }
 
 // Primaries names the primaries that the sentinels watch. If the group has a name, it leaves out all but that one and

@@ -203,7 +203,7 @@ func TestFaultOfAMomentIsSoonReadAgain(t *testing.T) {
 	harms[1](w, w.place.names(".rdb")[0])
 	w.verdict()
 	p := newProver(w.keeper)
-	kept, err := p.window(t.Context())
+	kept, _, err := p.window(t.Context())
 	must(t, err)
 	if faulty, sound := p.dueAt(kept[2], false), p.dueAt(kept[1], false); sound.Sub(faulty) < w.CheckEvery/2 {
 		t.Errorf("the faulty stretch is due at %v, and a sound one at %v", faulty, sound)

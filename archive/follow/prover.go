@@ -19,15 +19,21 @@ const (
 	settleTime = 90 * time.Second
 	// failurePauseMax is the longest wait after a failure to read back or to merge.
 	failurePauseMax = time.Hour
+	// formerListPause is the time between two listings of the chains that have ended.
+	formerListPause = time.Hour
 )
 
-// prover does the slow work on a chain and its ancestors: it reads back what is kept, and merges past hours.
+// prover does the slow work on a chain and its past: it reads back what is kept, and merges past hours.
 type prover struct {
 	*keeper
 	// merged has the hours that need no more work.
 	merged           map[chainHour]bool
 	reading, merging trouble
 	mergeAt          time.Time
+	// former is the result of findFormer at formerAt, when the labels in formerOf were living.
+	former   []catalog.Stretch
+	formerAt time.Time
+	formerOf []string
 }
 
 type chainHour struct{ chain, hour string }
@@ -67,7 +73,7 @@ func (t *trouble) nextAttempt() time.Time {
 // step reads back the newest stretch that is due, and merges one hour. It returns when there is more to do.
 func (p *prover) step(ctx context.Context) (dueAt time.Time, err error) {
 	dueAt = time.Now().Add(failurePauseMax)
-	kept, err := p.window(ctx)
+	own, kept, err := p.window(ctx)
 	if err != nil {
 		return dueAt, err
 	}
@@ -78,7 +84,8 @@ func (p *prover) step(ctx context.Context) (dueAt time.Time, err error) {
 			began := time.Now()
 			found, err := checker.ReadBack(ctx, s)
 			if err == nil && len(found.Faults) > 0 { // The stretch may have expired meanwhile.
-				kept, err = p.window(ctx)
+				p.formerAt = time.Time{}
+				own, kept, err = p.window(ctx)
 			}
 			if err != nil {
 				return dueAt, err
@@ -93,18 +100,39 @@ func (p *prover) step(ctx context.Context) (dueAt time.Time, err error) {
 	for i, s := range kept {
 		dueAt = earlier(dueAt, p.dueAt(s, i == 0))
 	}
-	if p.Merges && p.mergeOne(ctx, kept, checker) {
+	if p.Merges && p.mergeOne(ctx, own, checker) {
 		dueAt = earlier(dueAt, p.mergeAt)
 	}
 	return dueAt, nil
 }
 
-func (p *prover) window(ctx context.Context) (kept []catalog.Stretch, err error) {
-	_, c, err := p.open(ctx)
-	if c != nil {
-		kept, _ = c.Window(p.keepSeconds)
+// window returns the stretches of the chain and its ancestors, and then those together with the former ones.
+func (p *prover) window(ctx context.Context) (own, kept []catalog.Stretch, err error) {
+	all, c, err := p.open(ctx)
+	if c == nil {
+		return nil, nil, err
 	}
-	return kept, err
+	own, _ = c.Window(p.keepSeconds)
+	living := p.living()
+	if time.Since(p.formerAt) >= min(p.CheckEvery, formerListPause) || !slices.Equal(living, p.formerOf) {
+		p.former, p.formerAt, p.formerOf = p.findFormer(ctx, all, c, living), time.Now(), living
+	}
+	return own, slices.Concat(own, p.former), nil
+}
+
+// findFormer lists the removed shards too, if this is the first of the living ones.
+func (p *prover) findFormer(
+	ctx context.Context, all *catalog.Catalog, c *catalog.Chain, living []string,
+) []catalog.Stretch {
+	if (catalog.Line{c}).Cluster() != "" && len(living) > 0 && living[0] == c.Label {
+		for _, other := range slices.Clone(all.Unlisted) {
+			if !slices.Contains(living, other.Label) {
+				// It may be another fleet's, which this archiver need not be able to read.
+				_ = all.Add(ctx, func(label string) bool { return label == other.Label })
+			}
+		}
+	}
+	return c.FormerStretches(p.keepSeconds)
 }
 
 func earlier(a, b time.Time) time.Time { return slices.MinFunc([]time.Time{a, b}, time.Time.Compare) }

@@ -1,10 +1,12 @@
 package follow
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
 	"valkey/archive/replay"
+	"valkey/protocol/archival"
 )
 
 // newShard returns a world that is a shard of the one cluster. Nothing of it is encrypted.
@@ -25,6 +27,37 @@ func TestEarlierShardOfANameIsPassedOverOnlyIfItHasEndedEmpty(t *testing.T) {
 		isListed := err != nil && strings.Contains(err.Error(), "--chain "+earlier.chain.name)
 		if isPassedOver && (err != nil || got.step != baseSteps+1) || !isPassedOver && !isListed {
 			t.Errorf("after %q it gives %+v: %v", end, got, err)
+		}
+	}
+}
+
+func TestRemovedShardIsReadBackWhileItIsWithinTheRetention(t *testing.T) {
+	t.Parallel()
+	for what, c := range map[string]struct {
+		name, cluster string
+		living        []string
+		keepSteps     int64
+		want          archival.Fault
+	}{
+		"a removed shard":              {"two", "cluster", []string{"one"}, lastStep, archival.PastDamaged},
+		"an earlier shard of the name": {"one", "cluster", []string{"a", "one"}, lastStep, archival.PastDamaged},
+		"one that has expired":         {"two", "cluster", []string{"one"}, 2, archival.None},
+		"a living shard":               {"two", "cluster", []string{"one", "two"}, lastStep, archival.None},
+		"another cluster's shard":      {"two", "other", []string{"one"}, lastStep, archival.None},
+	} {
+		former := newShard(t, 1, newMemory(), c.name)
+		former.cluster = c.cluster
+		former.run(0, 2, nil)
+		w := newShard(t, 2, former.place, "one").run(baseSteps, baseSteps+1, nil)
+		w.setLiving(c.living)
+		w.keeper.keepSeconds = c.keepSteps * stepSeconds
+		if got := w.verdict(); got != archival.None {
+			t.Errorf("beside %s that is sound, the archiver says %s", what, got)
+		}
+		harms[3](w, slices.Max(w.place.names(former.chain.name+"/log/")))
+		w.chain.health.proofs = map[stretchID]proof{}
+		if got := w.verdict(); got != c.want {
+			t.Errorf("after damage to %s, the archiver says %s", what, got)
 		}
 	}
 }

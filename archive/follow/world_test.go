@@ -243,7 +243,7 @@ func (w *world) addBase(step int) {
 
 // merge merges all past hours.
 func (w *world) merge() error {
-	kept, err := newProver(w.keeper).window(w.t.Context())
+	kept, _, err := newProver(w.keeper).window(w.t.Context())
 	m := catalog.Merger{Checker: catalog.Checker{Pace: func(int) {}, Checksum: w.sums.of}, Settle: w.settle}
 	for _, s := range kept {
 		for _, hour := range s.PastHours() {
