@@ -27,14 +27,26 @@ func checkMounted(root string) error {
 // missingMount returns a mount point at or above root that the table wanted has and the table present lacks, or "".
 func missingMount(root, wanted, present string) string {
 	mounted := mountPoints(present)
+	root = resolveLinks(root)
 	for _, point := range mountPoints(wanted) {
-		resolved, _ := filepath.EvalSymlinks(point) // A point that does not exist is not mounted either.
-		isAbove := point != "/" && strings.HasPrefix(root+"/", point+"/")
+		resolved := resolveLinks(point)
+		isAbove := resolved != "/" && strings.HasPrefix(root+"/", resolved+"/")
 		if isAbove && !slices.Contains(mounted, point) && !slices.Contains(mounted, resolved) {
 			return point
 		}
 	}
 	return ""
+}
+
+// resolveLinks follows the symbolic links in that part of an absolute path which exists.
+func resolveLinks(path string) string {
+	if resolved, err := filepath.EvalSymlinks(path); err == nil {
+		return resolved
+	}
+	if parent := filepath.Dir(path); parent != path {
+		return filepath.Join(resolveLinks(parent), filepath.Base(path))
+	}
+	return path
 }
 
 // mountPoints reads a table in the format of fstab(5).

@@ -20,6 +20,16 @@ func TestMissingMount(t *testing.T) {
 	}
 }
 
+func TestMissingMountBehindALink(t *testing.T) {
+	point, link := t.TempDir(), filepath.Join(t.TempDir(), "link")
+	if err := os.Symlink(point, link); err != nil {
+		t.Fatal(err)
+	}
+	if got := missingMount(link+"/new/archive", "nas:/a "+point+" nfs\n", ""); got != point {
+		t.Errorf("it lacks %q", got)
+	}
+}
+
 func TestRootReadsWhatOnlyTheOwnerMay(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("!!! SKIPPED: this needs root")
