@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"filippo.io/age"
 
@@ -382,13 +381,30 @@ func TestArchivedFleetTakesAnotherOnesDataOnlyByName(t *testing.T) {
 	must(t, err)
 }
 
+func TestHistoryThatForceHasEndedIsReadBackAndHasTheLaterUsers(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, 7, newMemory(), fleetName).run(0, 2, nil)
+	former, fork := w.chain.name, w.chain.last.End
+	w.run(3, 4, nil)
+	w.beginAnew(fork, strings.Repeat("f", 40))
+	w.run(baseSteps, baseSteps+1, nil)
+	want := replay.Request{At: secondOf(1)}
+	r, _ := w.reader(want)
+	choice, err := r.Choose(t.Context(), want)
+	must(t, err)
+	if users, err := r.NewestUsers(t.Context(), choice); users != usersOf(baseSteps) {
+		t.Errorf("the newest users are %q: %v", users, err)
+	}
+	harms[3](w, w.place.names(former + "/bases/")[1])
+	if got := w.verdict(); got != archival.PastDamaged {
+		t.Errorf("the archiver says %s", got)
+	}
+}
+
 func TestSecondsThatANewChainRepeatsCanBeRestored(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 7, newMemory(), fleetName).run(0, 3, nil)
-	end := w.chain.last.End
-	w.chain.releaseFile()
-	w.chain = w.newChain(object.ChainName(fleetName, time.Unix(firstSecond, 0), 99), object.Segment{End: end})
-	w.chain.last.History, w.keeper.chain = fmt.Sprintf("%040x", w.id), w.chain.name
+	w.beginAnew(w.chain.last.End, w.chain.last.History)
 	w.run(0, 1, nil).follow(wire("SET accident v", "SET further v") + stamp(secondOf(1)+2))
 	w.upload()
 	for _, c := range []struct {

@@ -137,6 +137,8 @@ type world struct {
 	skipsUnknown bool
 	// cluster makes the fleet a shard. Its dumps have no slot map, so it is restored only alone.
 	cluster string
+	// earlier has the histories from which the present chain descends.
+	earlier map[string]int64
 }
 
 func must(t *testing.T, err error) {
@@ -148,7 +150,7 @@ func must(t *testing.T, err error) {
 
 func newWorld(t *testing.T, seed uint64, p *memory, name string) *world {
 	t.Helper()
-	w := &world{t: t, random: rand.New(rand.NewPCG(seed, 0)), place: p, settle: func() {}}
+	w := &world{t: t, random: rand.New(rand.NewPCG(seed, 0)), place: p, settle: func() {}, earlier: map[string]int64{}}
 	group, err := sentinels.New("127.0.0.1:1", name, "", client.Local())
 	must(t, err)
 	a := &archiver{id: seed<<1 | 1, spool: &spool{folder: t.TempDir(), limit: 1 << 30}}
@@ -197,6 +199,15 @@ func (w *world) run(first, last int, extra map[int]string) *world {
 	return w
 }
 
+// beginAnew goes on with a new chain from an offset of the present one.
+func (w *world) beginAnew(offset int64, history string) {
+	w.earlier[w.chain.last.History] = offset
+	w.chain.releaseFile()
+	w.chain = w.newChain(object.ChainName(fleetName, time.Unix(firstSecond, 0), 99), object.Segment{End: offset})
+	w.chain.last.History = history
+	w.keeper.chain, w.keeper.progress, w.keeper.health = w.chain.name, w.chain.progress, w.chain.health
+}
+
 func (w *world) follow(stream string) {
 	if err := cutStream(strings.NewReader(stream), w.chain.last, w.Commands, w.chain); !errors.Is(err, io.EOF) {
 		w.t.Fatal(err)
@@ -232,8 +243,10 @@ func (w *world) addBase(step int) {
 	sum, last := object.NewChecksum(), w.chain.last
 	_, err = io.Copy(sum, stored)
 	must(w.t, err)
+	includes := maps.Clone(w.earlier)
+	includes[last.History] = last.End
 	b := &catalog.Base{Base: object.Base{Offset: last.End, Second: last.Second}, Description: &object.Description{
-		Format: object.Format, History: last.History, Includes: map[string]int64{last.History: last.End},
+		Format: object.Format, History: last.History, Includes: includes,
 		Keys: int64(step + 2), Bytes: int64(len(dump)), Checksum: sum.Sum32(), Recipients: w.Recipients.Fingerprint(),
 		KeepSeconds: seconds(w.Keep), EverySeconds: seconds(w.BaseEvery), Cluster: w.cluster,
 	}}

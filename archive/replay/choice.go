@@ -130,6 +130,12 @@ func latest(lines []catalog.Line) (all []target) {
 	return all
 }
 
+// lastOfEachName is like latest, but leaves out the lines that another of the same name has followed.
+func lastOfEachName(lines []catalog.Line) []target {
+	ends := latest(lines)
+	return slices.DeleteFunc(slices.Clone(ends), func(t target) bool { return slices.ContainsFunc(ends, t.isFollowedBy) })
+}
+
 // withoutRemoved leaves out a shard whose name a later one has taken, if it has ended without keys. Otherwise it has
 // lost its data, which may be what is wanted.
 func (r *Reader) withoutRemoved(ctx context.Context, shards []target) []target {
@@ -143,8 +149,13 @@ func (r *Reader) withoutRemoved(ctx context.Context, shards []target) []target {
 	})
 }
 
+// isFollowedBy reports whether later is a later state of a primary with the same name.
+func (t target) isFollowedBy(later target) bool {
+	return later.chain.Label == t.chain.Label && later.goal.Second > t.goal.Second
+}
+
 func (t target) isReplacedBy(later target) bool {
-	return later.chain.Label == t.chain.Label && later.goal.Second > t.goal.Second && !later.line.IsKinOf(t.line)
+	return t.isFollowedBy(later) && !later.line.IsKinOf(t.line)
 }
 
 // recent leaves out the shards whose chains have ended before the others.

@@ -13,33 +13,44 @@ import (
 // Users returns an ACL file with the users at the chosen time.
 func (r *Reader) Users(ctx context.Context, c *Choice) (string, error) {
 	if c.isLatest && c.targets[0].goal == c.targets[0].chain.Latest() {
-		return r.users(ctx, c, math.MaxInt64, func(t target) *catalog.Chain { return t.chain })
+		return r.users(ctx, c.targets, math.MaxInt64)
 	}
-	return r.users(ctx, c, c.Second, func(t target) *catalog.Chain { return t.chain })
+	return r.users(ctx, c.targets, c.Second)
 }
 
-// NewestUsers returns an ACL file with the last users of the chosen fleet, which has no password that was revoked.
+// NewestUsers returns an ACL file with the last users of the chosen fleet, which has no password that was revoked. The
+// fleet may have gone on in another line, as after FORCE, or with other shards.
 func (r *Reader) NewestUsers(ctx context.Context, c *Choice) (string, error) {
-	lines := r.Catalog.Lines()
-	return r.users(ctx, c, math.MaxInt64, func(t target) *catalog.Chain {
-		return lines[slices.IndexFunc(lines, func(l catalog.Line) bool { return slices.Contains(l, t.line[0]) })][0]
+	all := r.Catalog.Lines()
+	var chosen []catalog.Line
+	for _, t := range c.targets {
+		i := slices.IndexFunc(all, func(l catalog.Line) bool { return slices.Contains(l, t.line[0]) })
+		chosen = append(chosen, all[i])
+	}
+	later := slices.DeleteFunc(all, func(l catalog.Line) bool {
+		isOwn := func(own catalog.Line) bool { return own[0] == l[0] }
+		isCopy := func(own catalog.Line) bool { return own[0].Label == l[0].Label && own.IsRivalOf(l) }
+		isOtherShard := c.shards == nil && l[0].Label != chosen[0][0].Label
+		return slices.ContainsFunc(chosen, isOwn) || slices.ContainsFunc(chosen, isCopy) || isOtherShard ||
+			!areOfOneFleet(chosen[0], l)
 	})
+	return r.users(ctx, lastOfEachName(append(chosen, later...)), math.MaxInt64)
 }
 
 // users joins the users of the shards that lasted longest. If they define a name differently, the first counts.
-func (r *Reader) users(ctx context.Context, c *Choice, second int64, of func(target) *catalog.Chain) (string, error) {
-	end := func(t target) int64 { return min(of(t).Latest().Second, second) }
-	last := end(slices.MaxFunc(c.targets, func(a, b target) int { return cmp.Compare(end(a), end(b)) }))
+func (r *Reader) users(ctx context.Context, shards []target, second int64) (string, error) {
+	end := func(t target) int64 { return min(t.chain.Latest().Second, second) }
+	last := end(slices.MaxFunc(shards, func(a, b target) int { return cmp.Compare(end(a), end(b)) }))
 	var lines []string
-	for _, t := range c.targets {
+	for _, t := range shards {
 		if end(t) < last-idleSecondsMax {
 			continue
 		}
-		stored, err := of(t).UsersAt(ctx, second)
+		stored, err := t.chain.UsersAt(ctx, second)
 		if err != nil {
 			return "", err
 		}
-		text, err := r.readUsers(ctx, of(t), stored)
+		text, err := r.readUsers(ctx, t.chain, stored)
 		if err != nil {
 			return "", err
 		}

@@ -47,6 +47,9 @@ func (r *Reader) Verify(ctx context.Context, want Request, scratch string) error
 		for _, t := range latest(lines) {
 			r.UI.Say("%s ends at %s.", t.chain.Name, aof.FormatTime(t.goal.Second))
 		}
+		if len(fleets(lines)) > 1 || len(lastOfEachName(lines)) < len(latest(lines)) {
+			r.UI.Say("Note: the place has several histories, so a restore may ask you to choose one.")
+		}
 		r.UI.Say("The archive is sound.")
 		return nil
 	}
@@ -58,12 +61,7 @@ func (r *Reader) Verify(ctx context.Context, want Request, scratch string) error
 
 // judge returns why a restore of a fleet's newest second would fail, although all objects are sound.
 func (r *Reader) judge(ctx context.Context, fleet []catalog.Line, want Request, scratch string) ([]error, error) {
-	ends := latest(fleet)
-	ends = slices.DeleteFunc(slices.Clone(ends), func(t target) bool {
-		return slices.ContainsFunc(ends, func(later target) bool {
-			return later.chain.Label == t.chain.Label && later.goal.Second > t.goal.Second
-		})
-	})
+	ends := lastOfEachName(fleet)
 	var faults []error
 	for _, t := range recent(ends) {
 		_, found, err := t.chain.Judge(ctx, catalog.Expected{})
