@@ -325,7 +325,8 @@ func TestCutDownloadReplacesNoSegment(t *testing.T) {
 
 func TestOtherKeysCanBeRestoredBesideAModule(t *testing.T) {
 	t.Parallel()
-	for command, value := range map[string]string{"": "\x07\x01m" + moduleNumber, wire("TS.ADD m"): "", moduleRestore: ""} {
+	const inBase = "\x07\x01m" + moduleNumber
+	for command, value := range map[string]string{"": inBase, wire("TS.ADD m"): "", moduleRestore: ""} {
 		w := newWorld(t, 8, newMemory(), fleetName)
 		w.extraValue = value
 		w.run(0, 3, map[int]string{2: command})
