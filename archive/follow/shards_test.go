@@ -31,6 +31,16 @@ func TestEarlierShardOfANameIsPassedOverOnlyIfItHasEndedEmpty(t *testing.T) {
 	}
 }
 
+func TestCopyOfAShardIsLeftToItsOwnArchiver(t *testing.T) {
+	t.Parallel()
+	w := newShard(t, 1, newMemory(), "one").run(0, 2, nil)
+	other := newShard(t, 2, w.place, "one").run(0, 2, nil)
+	harms[3](w, slices.Max(w.place.names(other.chain.name+"/log/")))
+	if got := w.verdict(); got != archival.None {
+		t.Errorf("the archiver says %s", got)
+	}
+}
+
 func TestRemovedShardIsReadBackWhileItIsWithinTheRetention(t *testing.T) {
 	t.Parallel()
 	for what, c := range map[string]struct {
