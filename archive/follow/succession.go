@@ -51,6 +51,9 @@ func (f *follower) takeOver(ctx context.Context, primary sentinels.Row, historie
 	if longest != nil && longest.WithheldSettings() != nil {
 		return fmt.Errorf("cannot tell the archive's encryption and retention: %w", longest.WithheldSettings())
 	}
+	if longest != nil { // An earlier chain may have later dates, if the clock has stepped back.
+		former = cmp.Or(longest.LastBase(), former)
+	}
 	if f.keepSeconds, err = f.inherit(ctx, former); err != nil {
 		return err
 	}

@@ -54,6 +54,23 @@ func TestSuccessorWeakensNothingByAccident(t *testing.T) {
 	}
 }
 
+func TestSuccessorInheritsFromItsOwnChainWhateverTheClock(t *testing.T) {
+	t.Parallel()
+	key, err := age.GenerateHybridIdentity()
+	must(t, err)
+	w := newWorld(t, 1, newMemory(), fleetName)
+	w.Recipients = nil
+	w.run(0, baseSteps, nil)
+	w.beginAnew(w.chain.last.End, w.chain.last.History)
+	w.Recipients = object.Recipients{key.Recipient()}
+	last := w.run(0, 1, nil).chain.last
+	w.Recipients = nil
+	err = newFollower(w.archiver, fleetName).takeOver(t.Context(), nil, map[string]int64{last.History: last.End})
+	if !errors.Is(err, errWouldBePlain) {
+		t.Errorf("without a recipient it gives %v", err)
+	}
+}
+
 func TestSuccessorsUsersAreTheNewestWhateverTheClock(t *testing.T) {
 	t.Parallel()
 	const present = "user present on\n"
