@@ -2,20 +2,21 @@ package catalog
 
 import "slices"
 
-// FormerStretches returns what a restore of the last keepSeconds may need beside the [Chain.Window] of c. That is in
-// the lines which have ended before c: those of removed shards, and those whose last writes FORCE or a power cut has
-// dropped. Only listed chains count, so the catalog must have no other shard that is still in the cluster.
-func (c *Chain) FormerStretches(keepSeconds int64) (kept []Stretch) {
-	own := append(Line{c}, c.Ancestors()...)
-	for _, l := range c.catalog.Lines() {
-		isOfFleet := own.Cluster() != "" && l.Cluster() == own.Cluster()
-		if l[0].Label == c.Label { // A rival is a copy of the fleet, whose own archiver reads it.
-			isOfFleet = (isOfFleet || l.IsKinOf(own)) && !l.IsRivalOf(own)
-		}
-		if left := keepSeconds - max(c.Tail.Second-l[0].Tail.Second, 0); isOfFleet && left >= 0 && !slices.Contains(l, c) {
-			stretches, _ := l[0].Window(left)
-			kept = append(kept, stretches...)
+// FormerStretches returns what a restore of the last keepSeconds may need beside the [Chain.Window] of c: the chains of
+// removed shards, those whose last writes FORCE or a power cut has dropped, and the past that c shares with others.
+// Only listed chains count, so the catalog must have no other shard that is still in the cluster.
+func (c *Chain) FormerStretches(keepSeconds int64) (former []Stretch) {
+	window, _ := c.Window(keepSeconds)
+	for _, chain := range slices.Concat(c.catalog.Fleet(append(Line{c}, c.Ancestors()...))...) {
+		last, end := chain.Tail.Second, chain.Tail.End
+		for _, b := range slices.Backward(chain.Bases) {
+			isSame := func(s Stretch) bool { return s.Base == b }
+			isKnown := slices.ContainsFunc(window, isSame) || slices.ContainsFunc(former, isSame)
+			if last > c.Tail.Second-keepSeconds && end != 0 && !isKnown {
+				former = append(former, Stretch{chain, b, end})
+			}
+			last, end = b.Second, b.Offset
 		}
 	}
-	return kept
+	return former
 }

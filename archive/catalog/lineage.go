@@ -105,6 +105,28 @@ func (a *Catalog) Lines() (lines []Line) {
 	return lines
 }
 
+// Fleet returns the given lines, and all that belong with them. It leaves out a copy that was archived beside them.
+func (a *Catalog) Fleet(lines ...Line) []Line {
+	all := a.Lines()
+	for i := 0; i < len(lines); i++ {
+		for _, l := range all {
+			excludes := func(own Line) bool { return own[0] == l[0] || own[0].Label == l[0].Label && own.IsRivalOf(l) }
+			if l.BelongsWith(lines[i]) && !slices.ContainsFunc(lines, excludes) {
+				lines = append(lines, l)
+			}
+		}
+	}
+	return lines
+}
+
+// BelongsWith reports whether two lines are shards of one cluster, or have followed each other, as after FORCE.
+func (l Line) BelongsWith(other Line) bool {
+	if l.Cluster() != "" && l.Cluster() == other.Cluster() {
+		return true
+	}
+	return l[0].Label == other[0].Label && l.IsKinOf(other) && !l.IsRivalOf(other)
+}
+
 // IsRivalOf reports whether two lines were archived at the same time, apart from their common past. They then are of
 // two fleets.
 func (l Line) IsRivalOf(other Line) bool {

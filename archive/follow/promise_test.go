@@ -387,13 +387,16 @@ func TestHistoryThatForceHasEndedIsReadBackAndHasTheLaterUsers(t *testing.T) {
 	w := newWorld(t, 7, newMemory(), fleetName).run(0, 2, nil)
 	former, fork := w.chain.name, w.chain.last.End
 	w.run(3, 4, nil)
-	w.beginAnew(fork, strings.Repeat("f", 40))
-	w.run(baseSteps, baseSteps+1, nil)
+	w.beginAnew(fork, strings.Repeat("e", 40))
+	fork = w.run(baseSteps, baseSteps+1, nil).chain.last.End
+	w.run(baseSteps+2, baseSteps+3, nil)
+	w.beginAnew(fork, strings.Repeat("f", 40)) // This one knows nothing of the first.
+	w.run(2*baseSteps, 2*baseSteps+1, nil)
 	want := replay.Request{At: secondOf(1)}
 	r, _ := w.reader(want)
 	choice, err := r.Choose(t.Context(), want)
 	must(t, err)
-	if users, err := r.NewestUsers(t.Context(), choice); users != usersOf(baseSteps) {
+	if users, err := r.NewestUsers(t.Context(), choice); users != usersOf(2*baseSteps) {
 		t.Errorf("the newest users are %q: %v", users, err)
 	}
 	harms[3](w, w.place.names(former + "/bases/")[1])

@@ -117,7 +117,13 @@ func (p *prover) window(ctx context.Context) (own, kept []catalog.Stretch, err e
 	if time.Since(p.formerAt) >= min(p.CheckEvery, formerListPause) || !slices.Equal(living, p.formerOf) {
 		p.former, p.formerAt, p.formerOf = p.findFormer(ctx, all, c, living), time.Now(), living
 	}
-	return own, slices.Concat(own, p.former), nil
+	kept = slices.Clone(own)
+	for _, s := range p.former { // They may be an hour old, and the window may have grown since.
+		if !slices.ContainsFunc(own, func(other catalog.Stretch) bool { return idOf(other) == idOf(s) }) {
+			kept = append(kept, s)
+		}
+	}
+	return own, kept, nil
 }
 
 // findFormer lists the removed shards too, if this is the first of the living ones.

@@ -201,9 +201,9 @@ func (w *world) run(first, last int, extra map[int]string) *world {
 
 // beginAnew goes on with a new chain from an offset of the present one.
 func (w *world) beginAnew(offset int64, history string) {
-	w.earlier[w.chain.last.History] = offset
+	w.earlier = map[string]int64{w.chain.last.History: offset}
 	w.chain.releaseFile()
-	w.chain = w.newChain(object.ChainName(fleetName, time.Unix(firstSecond, 0), 99), object.Segment{End: offset})
+	w.chain = w.newChain(object.ChainName(fleetName, time.Unix(offset, 0), 0), object.Segment{End: offset})
 	w.chain.last.History = history
 	w.keeper.chain, w.keeper.progress, w.keeper.health = w.chain.name, w.chain.progress, w.chain.health
 }

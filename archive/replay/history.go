@@ -121,7 +121,7 @@ func fleets(lines []catalog.Line) (all [][]catalog.Line) {
 		}
 		own := []catalog.Line{l}
 		all = slices.DeleteFunc(all, func(fleet []catalog.Line) bool {
-			isSame := slices.ContainsFunc(fleet, func(other catalog.Line) bool { return areOfOneFleet(l, other) })
+			isSame := slices.ContainsFunc(fleet, l.BelongsWith)
 			if isSame {
 				own = append(fleet, own...)
 			}
@@ -141,13 +141,6 @@ func fleets(lines []catalog.Line) (all [][]catalog.Line) {
 
 func hasLabel(fleet []catalog.Line, label string) bool {
 	return slices.ContainsFunc(fleet, func(l catalog.Line) bool { return l[0].Label == label })
-}
-
-func areOfOneFleet(a, b catalog.Line) bool {
-	if a.Cluster() != "" && a.Cluster() == b.Cluster() {
-		return true
-	}
-	return a[0].Label == b[0].Label && a.IsKinOf(b) && !a.IsRivalOf(b)
 }
 
 // checkOneHistory fails unless the lines are of one fleet, of which no copy was archived beside it.

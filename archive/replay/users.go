@@ -27,14 +27,8 @@ func (r *Reader) NewestUsers(ctx context.Context, c *Choice) (string, error) {
 		i := slices.IndexFunc(all, func(l catalog.Line) bool { return slices.Contains(l, t.line[0]) })
 		chosen = append(chosen, all[i])
 	}
-	later := slices.DeleteFunc(all, func(l catalog.Line) bool {
-		isOwn := func(own catalog.Line) bool { return own[0] == l[0] }
-		isCopy := func(own catalog.Line) bool { return own[0].Label == l[0].Label && own.IsRivalOf(l) }
-		isOtherShard := c.shards == nil && l[0].Label != chosen[0][0].Label
-		return slices.ContainsFunc(chosen, isOwn) || slices.ContainsFunc(chosen, isCopy) || isOtherShard ||
-			!areOfOneFleet(chosen[0], l)
-	})
-	return r.users(ctx, lastOfEachName(append(chosen, later...)), math.MaxInt64)
+	isOtherShard := func(l catalog.Line) bool { return c.shards == nil && l[0].Label != c.targets[0].chain.Label }
+	return r.users(ctx, lastOfEachName(slices.DeleteFunc(r.Catalog.Fleet(chosen...), isOtherShard)), math.MaxInt64)
 }
 
 // users joins the users of the shards that lasted longest. If they define a name differently, the first counts.
