@@ -163,10 +163,8 @@ func (r *Reader) unreachable(ctx context.Context, chains []*catalog.Chain, secon
 			}
 		}
 	}
-	advice := "No other time can be restored either"
+	advice := "No other time of " + chains[0].Label + " can be restored either"
 	switch {
-	case before == 0 && after == 0 && catalog.Line(chains).Cluster() != "":
-		advice = "No other time with the shard " + chains[0].Label + " can be restored either"
 	case before != 0 && after != 0:
 		advice = fmt.Sprintf("The nearest good times are %s and %s", aof.FormatTime(before), aof.FormatTime(after))
 	case before != 0 || after != 0:
