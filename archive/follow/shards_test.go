@@ -21,11 +21,13 @@ func newShard(t *testing.T, seed uint64, p *memory, name string) *world {
 func TestEarlierShardOfANameIsPassedOverOnlyIfItHasEndedEmpty(t *testing.T) {
 	t.Parallel()
 	for end, isPassedOver := range map[string]bool{wire("FLUSHALL"): true, "": false} {
-		earlier := newShard(t, 1, newMemory(), "two").run(0, 2, map[int]string{2: end})
-		w := newShard(t, 2, earlier.place, "two").run(baseSteps, baseSteps+1, nil)
+		earlier := newShard(t, 1, newMemory(), "two").run(0, baseSteps-1, map[int]string{baseSteps - 1: end})
+		earlier.follow(stamp(secondOf(baseSteps)) + stamp(secondOf(baseSteps)+1)) // Both end in the same second.
+		earlier.upload()
+		w := newShard(t, 2, earlier.place, "two").run(baseSteps, baseSteps, nil)
 		got, err := w.restore(replay.Request{Shard: "two"})
 		isListed := err != nil && strings.Contains(err.Error(), "--chain "+earlier.chain.name)
-		if isPassedOver && (err != nil || got.step != baseSteps+1) || !isPassedOver && !isListed {
+		if isPassedOver && (err != nil || got.step != baseSteps) || !isPassedOver && !isListed {
 			t.Errorf("after %q it gives %+v: %v", end, got, err)
 		}
 	}

@@ -151,7 +151,10 @@ func (r *Reader) withoutRemoved(ctx context.Context, shards []target) []target {
 
 // isFollowedBy reports whether later is a later state of a primary with the same name.
 func (t target) isFollowedBy(later target) bool {
-	return later.chain.Label == t.chain.Label && later.goal.Second > t.goal.Second
+	first, last := period(t.line)
+	laterFirst, laterLast := period(later.line)
+	// A new chain ends in its first second for a while, which may be the other's last.
+	return later.chain.Label == t.chain.Label && cmp.Or(laterLast-last, laterFirst-first) > 0
 }
 
 func (t target) isReplacedBy(later target) bool {
