@@ -9,7 +9,6 @@ import (
 	"path"
 	"slices"
 	"sync"
-	"time"
 
 	"valkey/archive/object"
 )
@@ -81,18 +80,6 @@ func (c *Chain) readHour(ctx context.Context, hour string) (all []object.Segment
 		return cmp.Or(cmp.Compare(a.End, b.End), cmp.Compare(b.Start, a.Start))
 	})
 	return all, err
-}
-
-// TailStoredAt returns when the place got the chain's last segment, by the place's clock, or the zero time.
-func (c *Chain) TailStoredAt(ctx context.Context) (time.Time, error) {
-	folder, file := path.Split(c.Tail.Name(c.Name))
-	entries, err := c.catalog.List(ctx, path.Clean(folder))
-	for _, e := range entries {
-		if e.Name == file {
-			return e.StoredAt, nil
-		}
-	}
-	return time.Time{}, err
 }
 
 // readMembers passes the segments in an object to use, each as it is stored.

@@ -14,7 +14,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"valkey/archive/place"
 	"valkey/testenv/fakes3"
@@ -96,14 +95,7 @@ func wantObject(t *testing.T, p place.Place, name string, want []byte) {
 
 func wantList(t *testing.T, p place.Place, folder string, want ...place.Entry) {
 	t.Helper()
-	got, err := p.List(t.Context(), folder)
-	for i, e := range got {
-		if !e.IsFolder && time.Since(e.StoredAt).Abs() > time.Hour {
-			t.Errorf("%s was stored at %v", e.Name, e.StoredAt)
-		}
-		got[i].StoredAt = time.Time{}
-	}
-	if err != nil || !slices.Equal(got, want) {
+	if got, err := p.List(t.Context(), folder); err != nil || !slices.Equal(got, want) {
 		t.Errorf("%q has %v, want %v: %v", folder, got, want, err)
 	}
 }

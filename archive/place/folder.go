@@ -205,7 +205,7 @@ func (f *folder) list(name string) ([]Entry, error) {
 		case info.IsDir():
 			entries = append(entries, Entry{Name: file.Name(), IsFolder: true})
 		default:
-			entries = append(entries, Entry{Name: file.Name(), Bytes: info.Size(), StoredAt: info.ModTime()})
+			entries = append(entries, Entry{Name: file.Name(), Bytes: info.Size()})
 		}
 	}
 	return entries, f.checkRoot()

@@ -94,9 +94,7 @@ func (b *bucket) listOnce(ctx context.Context, options minio.ListObjectsOptions)
 		l.lastKey = max(l.lastKey, object.Key)
 		name, isFolder := strings.CutSuffix(strings.TrimPrefix(object.Key, options.Prefix), "/")
 		if !isHidden(name) {
-			l.entries = append(l.entries, Entry{
-				Name: name, Bytes: object.Size, IsFolder: isFolder, StoredAt: object.LastModified,
-			})
+			l.entries = append(l.entries, Entry{Name: name, Bytes: object.Size, IsFolder: isFolder})
 		}
 	}
 	l.err = ctx.Err() // A listing that is cancelled just ends.

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"time"
 )
 
 // Place holds immutable objects, whose names are paths with slashes. Any goroutine may use it. No call waits without
@@ -42,8 +41,6 @@ type Entry struct {
 	Name     string
 	Bytes    int64
 	IsFolder bool
-	// StoredAt is when the place got an object, by its own clock. In a copy of an archive it is the time of copying.
-	StoredAt time.Time
 }
 
 // S3Options say how to reach a bucket. Empty fields fall back on the usual AWS_* variables.

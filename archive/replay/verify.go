@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"time"
 
 	"valkey/archive/catalog"
 	"valkey/cli/report"
@@ -95,34 +94,13 @@ func (r *Reader) checkSlots(ctx context.Context, c *Choice, scratch string) []er
 	if _, err := r.quiet().Dump(ctx, c, []byte{}, filepath.Join(folder, "dump.rdb")); err != nil {
 		return []error{err}
 	}
-	return r.stoppedShards(ctx, c)
-}
-
-// stoppedShards returns a fault for each shard that ends before the others, by the place's clock too. The dates alone
-// cannot tell that from a primary whose clock is behind.
-func (r *Reader) stoppedShards(ctx context.Context, c *Choice) (faults []error) {
-	if len(recent(c.targets)) == len(c.targets) {
-		return nil
-	}
-	storedAt := make([]time.Time, len(c.targets))
-	for i, t := range c.targets {
-		var err error
-		if storedAt[i], err = t.chain.TailStoredAt(ctx); err != nil {
-			return []error{err}
+	for _, t := range c.targets {
+		if t.isStale(c.Second) { // It is no fault, since the clocks may differ, and the chains were not listed at once.
+			r.UI.Say("Warning: %v. Unless status shows that it is archived, a restore gives its keys as they were then.",
+				t.errStale(c.Second))
 		}
 	}
-	last := slices.MaxFunc(storedAt, time.Time.Compare)
-	for i, t := range c.targets {
-		switch {
-		case !t.isStale(c.Second):
-		case storedAt[i].IsZero() || last.Sub(storedAt[i]) > idleSecondsMax*time.Second:
-			faults = append(faults, t.errStale(c.Second))
-		default:
-			r.UI.Say("Warning: %v, although it was stored as late as they were. The primaries' clocks differ, or this is a "+
-				"copy of an archive in which that shard has stopped.", t.errStale(c.Second))
-		}
-	}
-	return faults
+	return nil
 }
 
 // makeSmallFolder falls back on shared memory, which is writable even in a container with a read-only root.
