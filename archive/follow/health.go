@@ -3,7 +3,6 @@ package follow
 import (
 	"cmp"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"valkey/archive/catalog"
@@ -13,9 +12,6 @@ import (
 
 // health collects what the jobs of a chain have found. Any goroutine may use it.
 type health struct {
-	// cannotRead is set while reading back has been failing for over graceMax.
-	cannotRead atomic.Bool
-
 	mu sync.Mutex
 	// audited is the gravest finding of the last audit, or "".
 	audited archival.Fault
@@ -53,8 +49,6 @@ func (h *health) verdict() archival.Verdict {
 	switch {
 	case h.audited == archival.Broken, h.audited == archival.Unreplayable:
 		v.Fault = h.audited
-	case h.cannotRead.Load():
-		v.Fault = archival.Unlisted
 	case time.Since(h.usersAt) > graceMax:
 		v.Fault = archival.NoUsers
 	case h.audited != "":

@@ -61,7 +61,6 @@ func (p *prover) run(ctx context.Context) {
 		if err != nil {
 			dueAt = p.reading.nextAttempt()
 		}
-		p.health.cannotRead.Store(err != nil && time.Since(p.reading.since) > graceMax)
 	}
 }
 
