@@ -4,8 +4,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"valkey/archive/replay"
+	"valkey/cli/sentinels"
 	"valkey/protocol/archival"
 )
 
@@ -30,6 +32,20 @@ func TestEarlierShardOfANameIsPassedOverOnlyIfItHasEndedEmpty(t *testing.T) {
 		if isPassedOver && (err != nil || got.step != baseSteps) || !isPassedOver && !isListed {
 			t.Errorf("after %q it gives %+v: %v", end, got, err)
 		}
+	}
+}
+
+func TestNewShardInheritsFromItsClusterAndListsNoOtherFleet(t *testing.T) {
+	t.Parallel()
+	one := newShard(t, 1, newMemory(), "one").run(0, 1, nil)
+	newWorld(t, 2, one.place, "other").run(0, 1, nil)
+	one.place.forbids = "other-"
+	two := newShard(t, 3, one.place, "two")
+	two.Keep = time.Hour
+	two.setLiving([]string{"one", "two"})
+	must(t, two.takeOver(t.Context(), sentinels.Row{"shard_cluster": two.cluster}, nil))
+	if two.follower.keepSeconds != seconds(one.Keep) {
+		t.Errorf("it keeps %d s", two.follower.keepSeconds)
 	}
 }
 

@@ -95,7 +95,7 @@ func (f *follower) findFormer(
 		return hasTail || hasBase
 	})
 	if cluster := primary["shard_cluster"]; former == nil && cluster != "" {
-		if err := all.Add(ctx, func(string) bool { return true }); err != nil {
+		if err := all.Add(ctx, func(label string) bool { return slices.Contains(f.living(), label) }); err != nil {
 			return nil, nil, err
 		}
 		former = lastBase(all.Chains, func(c *catalog.Chain) bool { return c.LastBase().Cluster == cluster })

@@ -40,6 +40,8 @@ type memory struct {
 	cutsOff map[string]int
 	// isFull, unless nil, says whether the next object is refused.
 	isFull func() bool
+	// forbids, unless empty, begins the folders that may not be listed.
+	forbids string
 }
 
 func (*memory) String() string                          { return "memory" }
@@ -72,6 +74,9 @@ func (m *memory) Get(_ context.Context, name string) (io.ReadCloser, error) {
 }
 
 func (m *memory) List(_ context.Context, folder string) (entries []place.Entry, err error) {
+	if m.forbids != "" && strings.HasPrefix(folder, m.forbids) {
+		return nil, errors.New("access is denied")
+	}
 	for _, name := range m.names("") {
 		if rest, ok := strings.CutPrefix("/"+name, strings.TrimSuffix("/"+folder, "/")+"/"); ok {
 			first, _, isFolder := strings.Cut(rest, "/")
