@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"filippo.io/age"
 
@@ -368,6 +369,22 @@ func TestTimeNeverChoosesTheFleet(t *testing.T) {
 		}
 		if got, err := w.restore(replay.Request{Chains: []string{other.chain.name}, Foreign: foreign}); got.step != 4 {
 			t.Errorf("the chain of %s gives %+v: %v", name, got, err)
+		}
+	}
+}
+
+func TestChainThatHasEndedLongAgoBlocksNoLaterTime(t *testing.T) {
+	t.Parallel()
+	for keepSteps, isLeftOut := range map[int64]bool{2: true, lastStep: false} {
+		ended := newWorld(t, 5, newMemory(), fleetName)
+		ended.Keep = time.Duration(keepSteps*stepSeconds) * time.Second
+		ended.run(0, 2, nil)
+		w := newWorld(t, 6, ended.place, fleetName).run(baseSteps, baseSteps+2, nil)
+		if got, err := w.restore(replay.Request{At: secondOf(baseSteps + 1)}); (err == nil) != isLeftOut {
+			t.Errorf("with a retention of %v, it gives %+v: %v", ended.Keep, got, err)
+		}
+		if got, err := w.restore(replay.Request{}); err == nil {
+			t.Errorf("without a time it gives %+v", got)
 		}
 	}
 }

@@ -57,6 +57,7 @@ func (r *Reader) Choose(ctx context.Context, want Request) (*Choice, error) {
 	if err != nil {
 		return nil, err
 	}
+	lines = r.withoutOutlived(lines, want.At)
 	if err := checkOneHistory(lines); err != nil {
 		return nil, err
 	}

@@ -1,6 +1,7 @@
 package replay
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -13,7 +14,7 @@ import (
 )
 
 // This file settles whose history a request means. No time is looked at here: the chain of an idle fleet trails that of
-// a busy one, so a time would choose among fleets by accident.
+// a busy one, so a time would choose among fleets by accident. The exception is a chain that has ended long ago.
 
 // Open lists the chains that a request may mean, so that the state of the others does not matter.
 func (r *Reader) Open(ctx context.Context, p place.Place, want Request) (err error) {
@@ -141,6 +142,27 @@ func fleets(lines []catalog.Line) (all [][]catalog.Line) {
 
 func hasLabel(fleet []catalog.Line, label string) bool {
 	return slices.ContainsFunc(fleet, func(l catalog.Line) bool { return l[0].Label == label })
+}
+
+// formerKeepSeconds stands for the retention of a chain that does not record one.
+const formerKeepSeconds = 7 * 24 * 3600
+
+// withoutOutlived leaves out the lines that have ended before a second, and whose whole retention a later line of their
+// name has outlived. That line has then expired the bases which could show that both are of one fleet.
+func (r *Reader) withoutOutlived(lines []catalog.Line, second int64) []catalog.Line {
+	return slices.DeleteFunc(slices.Clone(lines), func(l catalog.Line) bool {
+		_, last := period(l)
+		base := l[0].LastBase()
+		isOutlived := base != nil && last < second && slices.ContainsFunc(lines, func(later catalog.Line) bool {
+			_, laterLast := period(later)
+			return later[0].Label == l[0].Label && !later.IsRivalOf(l) && !later.BelongsWith(l) && !l[0].IsRemnant() &&
+				laterLast-last > cmp.Or(base.KeepSeconds, formerKeepSeconds)
+		})
+		if isOutlived {
+			r.UI.Say("Note: the chain %s is left out, since it has ended at %s.", l[0].Name, aof.FormatTime(last))
+		}
+		return isOutlived
+	})
 }
 
 // checkOneHistory fails unless the lines are of one fleet, of which no copy was archived beside it.
