@@ -113,12 +113,14 @@ func (f *follower) attempt(ctx context.Context) error {
 		f.setChain(nil)
 		f.noteStandingBy(ctx)
 	}
+	if f.chain == nil && !f.beginsAnew {
+		if err := f.findChain(ctx, primary); err != nil {
+			return err
+		}
+	}
 	second := primary.Another()
 	defer second.Close()
 	histories, err := f.introduce(second, primary.Info)
-	if err == nil && f.chain == nil && !f.beginsAnew {
-		err = f.takeOver(ctx, primary.Info, histories)
-	}
 	if err != nil {
 		return err
 	}
@@ -147,6 +149,18 @@ func (f *follower) attempt(ctx context.Context) error {
 		f.beginsAnew = true
 	}
 	return cmp.Or(ctx.Err(), fmt.Errorf("the stream from %s has ended: %w", primary.Target.Address(), err))
+}
+
+// findChain asks for the primary's histories on a connection of its own, since the listings that follow may outlast the
+// server's timeout for idle clients.
+func (f *follower) findChain(ctx context.Context, primary *remote.Node) error {
+	asked := primary.Another()
+	histories, err := f.introduce(asked, primary.Info)
+	asked.Close()
+	if err != nil {
+		return err
+	}
+	return f.takeOver(ctx, primary.Info, histories)
 }
 
 // awaitTurn waits while the primary serves another archiver of the same place.

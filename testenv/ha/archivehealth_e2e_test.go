@@ -137,6 +137,23 @@ func TestSlowPlaceGetsBundles(t *testing.T) {
 	}
 }
 
+func TestListingMayOutlastTheServersTimeout(t *testing.T) {
+	t.Parallel()
+	op := newOperator(t, ha.Options{Strict: true}, nil)
+	op.ask(op.Settle(t), "CONFIG", "SET", "timeout", 1)
+	service := fakes3.Start(t, fakes3.Options{Wrap: func(next http.Handler) http.Handler {
+		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Query().Get("prefix") == "fleet/" {
+				_ = testenv.Pause(r.Context(), 3*time.Second) // The request fails if this does.
+			}
+			next.ServeHTTP(w, r)
+		})
+	}})
+	a := archive{t, "s3://" + fakes3.Bucket + "/fleet", service.Env()}
+	a.start(op.Fleet)
+	a.await(op.Fleet)
+}
+
 func TestVerifyWarnsOfAShardThatEndsEarly(t *testing.T) {
 	t.Parallel()
 	op, c := startRecordedCluster(t, 2)
