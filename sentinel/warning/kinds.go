@@ -326,6 +326,7 @@ var (
 		"do not reach the fleet", "end them with the task cut-over, and save them before any go-back")
 	OldSentinels = declare(warns, "old-sentinels", "sentinels of the old server are running, and may promote a second "+
 		"primary", "stop and disable them, or send them SENTINEL REMOVE")
+	MoveRehearsal = declare(warns, "move-rehearsal", "<task> would fail or strand an application: <cause>", "<remedy>")
 )
 
 // Warnings about front ports. They come from reports that no sentinel can check, so nothing may depend on them.
@@ -361,7 +362,7 @@ func Kinds() []*Kind {
 		SyncCopy, SyncOtherGroup, SyncListens, PrimaryIll, SyncDiskless,
 		ShardUnserved, ShardUnprotected, SlotsUnowned, SlotsContested, SlotsUnsettled, SlotsSuperseded,
 		ShardMisconfigured, BusGap, ShardUnwatched, OtherShard,
-		SetAside, CannotSetAside, ArchiveTrouble, MovingIn, OldServerWrites, OldSentinels,
+		SetAside, CannotSetAside, ArchiveTrouble, MovingIn, OldServerWrites, OldSentinels, MoveRehearsal,
 		CertificateExpires, CertificateExpired, CannotLoad, OtherSettings, StaleLogin, ZoneRisk, NoNewLinks,
 		FewReplicas, PromotionRenamed, PromotionDenied, RehearsalFailed, WouldRefuseWrites, NeededReplica, MachineRisk,
 		OutOfSync,
