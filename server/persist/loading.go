@@ -361,6 +361,7 @@ func (l *loader) replaceRest(loaded snapshot.Loaded) error {
 		return err
 	}
 	l.scripts.Replace(libraries)
+	l.scripts.Adopt(loaded.Scripts)
 	l.adoptSlotMap(slotMap)
 	l.adoptSlots(loaded, false)
 	l.restoreIndexes(loaded, false)

@@ -357,6 +357,7 @@ func (r *replacement) end(err error) error {
 		s.history.SetSource(source)
 	}
 	s.scripts.Replace(r.libraries)
+	s.scripts.Adopt(r.loaded.Scripts)
 	s.adoptSlotMap(r.slotMap)
 	s.adoptSlots(r.loaded, true)
 	s.loader.restoreIndexes(r.loaded, false)

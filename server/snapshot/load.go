@@ -81,13 +81,18 @@ type LoadOptions struct {
 	Seen func(db int, key []byte)
 }
 
+// scriptsMax is how many cached scripts a load keeps. The cache would evict any more.
+const scriptsMax = 500
+
 // Loaded holds a load's statistics, and what the snapshot contained besides keys.
 type Loaded struct {
 	Version   rdb.Version
 	Aux       map[string]string
 	Functions [][]byte
-	Imports   []rdb.SlotImport
-	Keys      int64
+	// Scripts are the cached scripts that Redis before 7.0 sends to its replicas.
+	Scripts [][]byte
+	Imports []rdb.SlotImport
+	Keys    int64
 	// Expired counts the keys that were dropped as expired.
 	Expired int64
 	// Hollow counts the hashes that were dropped because all their fields had expired.
@@ -339,6 +344,9 @@ func (l *loader) heads(b *batch) error {
 		case rdb.ItemAux:
 			name, value := string(it.Name), string(it.Text)
 			l.loaded.Aux[name] = value
+			if name == "lua" && len(l.loaded.Scripts) < scriptsMax {
+				l.loaded.Scripts = append(l.loaded.Scripts, bytes.Clone(it.Text))
+			}
 			if l.o.Aux != nil {
 				l.o.Aux(name, value)
 			}

@@ -136,6 +136,7 @@ var ownCommands = map[string]string{
 	"xnack": "as in Redis 8.8, but released entries belong to a consumer with the empty name",
 	"loadrdb": "replaces a primary's data by a file that the client sends, " +
 		"for `valkey-cli --sentinel … restore`",
+	"script|cached":        "the names of the cached scripts, for `valkey-cli --sentinel … go-back`",
 	"setaside":             "the data that was set aside, for `valkey-cli set-aside`",
 	"setaside|delete":      "deletes an item of the data that was set aside",
 	"setaside|help":        "describes SETASIDE",

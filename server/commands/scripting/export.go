@@ -46,6 +46,13 @@ func (s *Scripts) Import(words [][]byte) {
 	s.trim()
 }
 
+// Adopt caches the scripts that came with a snapshot. They can be evicted, since it does not say how they were sent.
+func (s *Scripts) Adopt(texts [][]byte) {
+	for _, text := range texts {
+		s.Import([][]byte{[]byte(wordEvaluated), text})
+	}
+}
+
 // dropImported removes the imported scripts after a SCRIPT FLUSH on the other server. Scripts that this server's
 // clients have sent stay.
 func (s *Scripts) dropImported() {

@@ -1,6 +1,8 @@
 package scripting
 
 import (
+	"maps"
+	"slices"
 	"strings"
 
 	"valkey/frontend/command"
@@ -15,7 +17,9 @@ var Script = engine.Command{
 		Summary:    "Holds the commands about scripts.",
 		Arity:      -2,
 	},
-	Sub: []engine.Command{scriptDebug, scriptExists, scriptFlush, scriptHelp, scriptKill, scriptLoad, scriptShow},
+	Sub: []engine.Command{
+		scriptCached, scriptDebug, scriptExists, scriptFlush, scriptHelp, scriptKill, scriptLoad, scriptShow,
+	},
 }
 
 var scriptLoad = engine.Command{
@@ -86,6 +90,25 @@ var scriptShow = engine.Command{
 			return errNoScript
 		}
 		c.Reply.BulkString(sc.body)
+		return nil
+	},
+}
+
+var scriptCached = engine.Command{
+	Spec: command.Spec{
+		// The group keeps it out of @scripting, since an application must not come to read the scripts of others.
+		Name: "cached", Group: command.GroupServer, Since: "9.1.0",
+		Complexity: "O(N log N) for N scripts that the server knows.",
+		Summary:    "Returns the names of all scripts that the server knows.",
+		Arity:      2,
+		Flags:      command.Admin | command.NoScript | command.Stale,
+	},
+	Run: func(c *engine.Call) error {
+		names := slices.Sorted(maps.Keys(of(c).cache.bySHA))
+		c.Reply.Array(len(names))
+		for _, name := range names {
+			c.Reply.BulkString(name)
+		}
 		return nil
 	},
 }
@@ -177,6 +200,8 @@ var scriptHelp = engine.Command{
 	},
 	Run: func(c *engine.Call) error {
 		c.WriteHelp(
+			"CACHED",
+			"    Return the names of all scripts that the server knows.",
 			"DEBUG (YES|SYNC|NO) [<engine>]",
 			"    Have the next script stop at its lines: YES on a copy of the data, SYNC on the data itself.",
 			"EXISTS <sha1> [<sha1> ...]",
