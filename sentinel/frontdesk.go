@@ -40,6 +40,8 @@ type frontDesk struct {
 	registry frontports.Registry
 	// guests has the connections that have asked. The waiter is that of the last check-in, or nil.
 	guests map[*session.Client]*waiter
+	// isWithdrawing is the last answer of registry.IsWithdrawing.
+	isWithdrawing bool
 }
 
 // frontDesks has a desk for each primary about which a connection has sent SENTINEL FRONT.
@@ -91,7 +93,8 @@ func (f *frontDesks) leave(cl *session.Client) {
 func (f *frontDesks) beat(ticked time.Duration) {
 	f.isCrowded = len(f.byGuest) > crowdedAbove || f.isCrowded && len(f.byGuest) > crowdedAbove/2
 	for _, d := range f.byName {
-		if primary, _ := f.s.monitor.Address(d.name); ticked%d.roster.Hold() < quorum.TickEvery || primary != d.primary {
+		primary, _ := f.s.monitor.Address(d.name)
+		if ticked%d.roster.Hold() < quorum.TickEvery || primary != d.primary || d.isWithdrawing {
 			f.refresh(d)
 		}
 	}
@@ -115,8 +118,9 @@ func (f *frontDesks) refresh(d *frontDesk) {
 	d.primary, _ = s.monitor.Address(d.name)
 	d.roster = s.roster(d.name)
 	d.roster.IsCrowded = f.isCrowded
-	d.roster.Stamp = f.stamp(d)
 	scene := frontports.Scene{Primary: dialable(d.primary), Servers: d.roster.Servers}
+	f.addMove(d, &scene)
+	d.roster.Stamp = f.stamp(d)
 	for _, m := range s.members {
 		if d.roster.Has(m.ID) && m.Silent <= memberSilenceMax {
 			scene.Sentinels = append(scene.Sentinels, m.Addr)

@@ -12,6 +12,7 @@ var rehearseSub = sub("rehearse", 3, "9.1.0",
 // rehearse answers REHEARSE once a new rehearsal (a dry run of a failover) has ended.
 func rehearse(c *call) error {
 	s, name := c.s, string(c.Argv[2])
+	s.desks.rehearseMove(name)
 	return c.afterRehearsal(monitor.RehearseNow{Name: name}, func(w *resp.Writer) error {
 		findings, watched := s.monitor.Findings(name)
 		if !watched {

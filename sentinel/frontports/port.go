@@ -19,8 +19,11 @@ type Port struct {
 	Address netip.AddrPort
 	// Sentinels is how many it could reach.
 	Sentinels int
-	// Trouble is the worst of warning.OfFrontPorts that applies, or nil.
+	// Trouble is the worst of warning.OfFrontPorts and warning.MoveRehearsal that applies, or nil.
 	Trouble *warning.Kind
+
+	// task is Scene.Task.
+	task string
 }
 
 func strandedAt(a netip.AddrPort) Port { return Port{Address: a, Trouble: warning.FrontStranded} }
@@ -31,6 +34,8 @@ func (p *Port) judge(scene *Scene) *warning.Kind {
 		return warning.FrontNoPrimary
 	case len(p.LostSentinels) > 0 && p.hangsOnOneMachine(scene):
 		return warning.FrontFewSentinels
+	case len(common(scene.Destinations, p.LostServers)) > 0:
+		return warning.MoveRehearsal
 	case len(p.LostServers) > 0:
 		return warning.FrontNoReplica
 	}
@@ -69,16 +74,21 @@ func list(words []string) string { return warning.List(words, ", ", strings.Clon
 // Warnings returns one warning for each kind of trouble among the ports, as warning.Join does.
 func Warnings(ports ...Port) string {
 	var all []warning.Warning
-	for _, kind := range warning.OfFrontPorts() {
+	for _, kind := range append(warning.OfFrontPorts(), warning.MoveRehearsal) {
 		var names, lost []string
+		task := ""
 		for i := range ports {
 			if p := &ports[i]; p.Trouble == kind {
 				names = append(names, p.Address.String())
 				lost = append(lost, p.lost()...)
+				task = p.task
 			}
 		}
 		slices.Sort(lost)
 		switch names, lost = slices.Compact(names), slices.Compact(lost); {
+		case len(lost) > 0 && kind == warning.MoveRehearsal:
+			all = append(all, kind.With(task, "the front port at "+list(names)+" cannot reach "+list(lost),
+				"see its log, and open the network between them or correct the certificates"))
 		case len(lost) > 0:
 			all = append(all, kind.With(list(names), list(lost)))
 		case len(names) > 0:

@@ -18,6 +18,10 @@ const (
 	silenceMax = (checkin.CrowdFactor + 1) * checkin.HoldMin
 	// warnAfter is how long a trouble has to last. The sentinel notices a dead process later than a front port may.
 	warnAfter = 5 * time.Second
+	// withdrawnFor is how long Retry keeps the destinations off the roster. A front port reads each roster at once.
+	withdrawnFor = 400 * time.Millisecond
+	// retriedWithin is how long a front port takes, from Retry, to find again that it does not reach a server.
+	retriedWithin = 5500 * time.Millisecond
 )
 
 // Scene is the fleet against which reports are judged. It lists only what answers the sentinel itself, since anything
@@ -25,6 +29,9 @@ const (
 type Scene struct {
 	Primary            string
 	Servers, Sentinels []string
+	// Task is the next task of a move, and Destinations are those of Servers that it could make the primary.
+	Task         string
+	Destinations []string
 }
 
 // Registry has the last report from each connection. The zero value is ready. Times are monotonic and above zero.
@@ -33,6 +40,8 @@ type Registry struct {
 	scene   Scene
 	// troubled has the connections whose trouble had lasted at the last Review.
 	troubled []uint64
+	// retriedAt is the time of the last Retry, or 0.
+	retriedAt time.Duration
 }
 
 type entry struct {
@@ -54,7 +63,24 @@ func (r *Registry) Note(connection uint64, from netip.Addr, report checkin.Repor
 		e = &entry{from: from}
 		r.entries[connection] = e
 	}
+	if r.retriedAt != 0 && now < r.retriedAt+retriedWithin {
+		for _, a := range common(r.scene.Destinations, e.report.LostServers) {
+			if !slices.Contains(report.LostServers, a) {
+				report.LostServers = append(slices.Clip(report.LostServers), a)
+			}
+		}
+	}
 	e.report, e.heardAt = report, now
+}
+
+// Retry has the front ports try the destinations of a move now, and not at their next routine probe. A front port of
+// any release probes a server as soon as it is listed, so the roster leaves those out for a moment. The front ports
+// then forget what they had found, which is kept here until they can know it again.
+func (r *Registry) Retry(now time.Duration) { r.retriedAt = now }
+
+// IsWithdrawing reports whether the roster has to leave the destinations out.
+func (r *Registry) IsWithdrawing(now time.Duration) bool {
+	return r.retriedAt != 0 && now < r.retriedAt+withdrawnFor
 }
 
 // Forget drops the report of a connection.
@@ -82,6 +108,7 @@ func (r *Registry) port(e *entry) Port {
 	p := Port{Report: e.report, Address: netip.AddrPortFrom(e.from, e.report.Port), Sentinels: len(r.scene.Sentinels)}
 	p.LostSentinels = common(r.scene.Sentinels, p.LostSentinels)
 	p.LostServers = common(r.scene.Servers, p.LostServers)
+	p.task = r.scene.Task
 	if e.hasLasted {
 		p.Trouble = p.judge(&r.scene)
 	}

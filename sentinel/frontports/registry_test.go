@@ -54,3 +54,29 @@ func TestStrandedFrontPortThatIsBackRaisesNothing(t *testing.T) {
 		t.Errorf("before: %q, after: %q", before, after)
 	}
 }
+
+func TestARetryKeepsWhatIsKnownOfAMove(t *testing.T) {
+	var r Registry
+	moving := scene
+	moving.Task, moving.Destinations = "cut-over", []string{"b:1"}
+	after := func(now time.Duration, lost ...string) string {
+		r.Note(1, from.Addr(), checkin.Report{Port: from.Port(), LostServers: lost}, now)
+		r.Review(moving, now)
+		return Warnings(r.Troubled(nil)...)
+	}
+	const want, retriedAt = "cut-over would fail or strand an application: the front port at 10.0.0.9:6400", time.Minute
+	after(1, "b:1")
+	if got := after(retriedAt, "b:1"); !strings.HasPrefix(got, want) {
+		t.Errorf("before: %q", got)
+	}
+	r.Retry(retriedAt)
+	if !r.IsWithdrawing(retriedAt) || r.IsWithdrawing(retriedAt+withdrawnFor) {
+		t.Error("the destinations are not withdrawn for a moment")
+	}
+	if got := after(retriedAt + time.Second); !strings.HasPrefix(got, want) {
+		t.Errorf("while the front port tries again: %q", got)
+	}
+	if got := after(retriedAt + retriedWithin); got != "" {
+		t.Errorf("after a repair: %q", got)
+	}
+}

@@ -29,6 +29,17 @@ type finding struct {
 	problem        warning.Warning
 	// untried says what could not be tested, and why; "" if everything was.
 	untried string
+	// cause is the code of what has failed, if problem only says that a move would.
+	cause string
+	// role is that of the target, for an old server of a move.
+	role string
+}
+
+func (x *finding) setGap(gap rehearsal.Gap) {
+	x.problem = gap.Warning()
+	if gap.IsOfMove() {
+		x.problem, x.cause = rehearsal.AsMoveWarning(gap), gap.Cause()
+	}
 }
 
 func (w *watch) findings() (records [][]Field) {
@@ -40,6 +51,9 @@ func (w *watch) findings() (records [][]Field) {
 	}
 	if fault := r.OutOfSync(); fault.Found() {
 		add(finding{check: "sync", server: f.Primary, problem: fault})
+	}
+	for _, x := range w.moveFindings() {
+		add(x)
 	}
 	targets := r.Targets()
 	for s := range f.Visible {
@@ -70,7 +84,8 @@ func (w *watch) findings() (records [][]Field) {
 // visitFinding returns the result of the check whether this sentinel could use s over a new connection.
 func (w *watch) visitFinding(s *observe.Server) finding {
 	gap, extent := w.rehearsal.Visit(s)
-	x := finding{check: "sentinel", server: s, problem: gap.Warning()}
+	x := finding{check: "sentinel", server: s}
+	x.setGap(gap)
 	if extent != rehearsal.Untried {
 		return x
 	}
@@ -97,7 +112,8 @@ func (w *watch) leadFinding(s *observe.Server) finding {
 // followFinding returns the result of the check whether s could become a replica of target.
 func (w *watch) followFinding(s, target *observe.Server) finding {
 	gap, extent := w.rehearsal.Link(s, target)
-	x := finding{check: "follow", server: s, target: target, problem: gap.Warning()}
+	x := finding{check: "follow", server: s, target: target}
+	x.setGap(gap)
 	switch {
 	case extent == rehearsal.Partly:
 		x.untried = "the right to PSYNC, since the target is Valkey, Redis or an older release"
@@ -136,6 +152,8 @@ func (x finding) record() []Field {
 	if x.target != nil {
 		r.text("target", f.Shown(x.target.Addr).String())
 	}
+	r.optional("role", x.role)
+	r.optional("cause", x.cause)
 	switch {
 	case x.problem.Found():
 		parts := x.problem.Parts()

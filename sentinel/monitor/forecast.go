@@ -32,6 +32,7 @@ func (c forecast) risks(list []warning.Warning) []warning.Warning {
 		ifAny(warning.StaleLogin, logins), ifAny(warning.RehearsalFailed, links),
 		ifAny(warning.CannotLoad, c.smallReplicas()), ifAny(warning.OtherSettings, c.otherSettings()),
 		ifAny(warning.ZoneRisk, append(c.zonesOfSentinels(), c.zoneOfCopies()...)), c.rehearsal.OutOfSync(),
+		c.rehearsal.MoveWarning(),
 	} {
 		if w.Found() {
 			list = append(list, w)
@@ -80,6 +81,7 @@ func (c forecast) certificates(expired bool) (findings []string) {
 func (c forecast) gaps() (logins, others []string) {
 	for _, g := range c.rehearsal.Gaps() {
 		switch {
+		case g.IsOfMove():
 		case !g.IsLogin():
 			others = append(others, g.String())
 		case g.From == nil:

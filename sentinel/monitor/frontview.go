@@ -6,19 +6,37 @@ import (
 
 	"valkey/protocol/outlook"
 	"valkey/sentinel/ledger"
+	"valkey/sentinel/monitor/rehearsal"
 )
 
 // Answering returns the servers that answer this sentinel, by the addresses that clients get. Replicas that are never
-// promoted are left out, since no front port needs them.
+// promoted are left out, since no front port needs them. The destinations of a move are included.
 func (m *Monitor) Answering(name string) ([]ledger.Addr, bool) {
 	return view(m, name, func(w *watch) (all []ledger.Addr) {
 		for s := range w.fleet.Visible {
-			if present(s) && s.Answers() && (s.IsPrimary() || s.Priority != 0) {
+			if present(s) && s.Answers() && (s.IsPrimary() || s.Priority != 0) && !rehearsal.IsDestination(s) {
 				all = append(all, w.fleet.Shown(s.Addr))
 			}
 		}
-		return all
+		return append(all, w.destinations()...)
 	})
+}
+
+// Destinations returns the task that would come next in a move, and those of Answering that it could make the primary.
+func (m *Monitor) Destinations(name string) (task string, servers []ledger.Addr) {
+	if w := m.watches[name]; w != nil && w.fleet.IsMoving() {
+		return rehearsal.NextTask(w.fleet), w.destinations()
+	}
+	return "", nil
+}
+
+func (w *watch) destinations() (all []ledger.Addr) {
+	for _, s := range w.fleet.Replicas {
+		if rehearsal.IsDestination(s) && s.Answers() {
+			all = append(all, w.fleet.Shown(s.Addr))
+		}
+	}
+	return all
 }
 
 // Stranded returns the front ports that have told a server that they reach no sentinel, in order.

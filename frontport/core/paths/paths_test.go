@@ -341,3 +341,17 @@ func TestFrontPortsOwnStallIsNoSilenceOfThePrimary(t *testing.T) {
 		t.Errorf("clients count as unserved for %v", unserved)
 	}
 }
+
+func TestAServerThatIsListedAgainIsTriedAtOnce(t *testing.T) {
+	for _, canAsk := range []bool{true, false} {
+		w := newWorld(Scene{Primary: "a", Servers: []string{"a", "b"}, UsesTLS: true, CanAsk: canAsk})
+		w.pass(time.Second, nil)
+		w.results["b"], w.scene.Servers = Unreachable, []string{"a"}
+		w.pass(step, nil)
+		w.scene.Servers = []string{"a", "b"}
+		w.pass(DoubtEvery+2*step, nil)
+		if lost := w.Lost(time.Minute, w.now); !slices.Equal(lost, []string{"b"}) {
+			t.Errorf("with CanAsk %t, it has lost %q", canAsk, lost)
+		}
+	}
+}

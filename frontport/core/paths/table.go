@@ -108,6 +108,11 @@ func (t *Table) Follow(scene Scene, now time.Duration) {
 	for _, address := range addresses {
 		if t.paths[address] == nil {
 			t.paths[address] = &path{dueAt: never}
+			// Even without TLS of its own, a front port connects once to a server that the sentinels have added. That is how
+			// they have the destination of a move tried.
+			if len(before.Servers) > 0 && slices.Contains(scene.Servers, address) {
+				t.paths[address].dueAt = now
+			}
 		}
 		if p := t.paths[address]; t.isRoutine(address) && (p.dueAt == never || scene.IsStranded && !p.wasStranded) {
 			p.dueAt = now

@@ -34,6 +34,8 @@ type mark struct {
 	isCandidate bool
 	isDown      bool
 	disputed    bool
+
+	isDestination bool
 }
 
 // settled polls the fleet if that is due. It reports true if the previous poll found a change and this one finds no
@@ -51,7 +53,7 @@ func (c *changes) settled(f *observe.Fleet) bool {
 			now = append(now, mark{
 				server: s, connectedAt: s.UpSince(), runID: s.RunID, users: s.UsersDigest, changes: s.Profile.Changes,
 				expired: s.Profile.Expired, isPrimary: s.IsPrimary(), isCandidate: s.Priority != 0, isDown: s.Down(),
-				disputed: isDisputed(s),
+				disputed: isDisputed(s), isDestination: IsDestination(s),
 			})
 		}
 	}

@@ -48,7 +48,7 @@ func newInquiry(s *observe.Server, targets []*observe.Server, into *result) *inq
 	q := &inquiry{server: s, result: into, connectedAt: s.UpSince(), endsAt: f.Now + inquiryMax}
 	var addresses []string
 	for _, t := range targets {
-		if t != s && s.Profile.Rehearses {
+		if t != s && s.Profile.Rehearses && !s.Hidden {
 			q.targets = append(q.targets, t.RunID)
 			addresses = append(addresses, t.AddressFor(s).String())
 		}

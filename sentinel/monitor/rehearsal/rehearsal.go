@@ -283,7 +283,7 @@ func (r *Rehearsal) askForInfo() {
 // cast lists the servers that a round of connection tests would connect to now.
 func (r *Rehearsal) cast() (list []*observe.Server) {
 	for s := range r.survey.Servers {
-		if takesPart(s) {
+		if takesPart(s) || IsDestination(s.Server) && s.Informed() && isPrompt(s.Server) && !s.Stranger && !s.Alias {
 			list = append(list, s.Server)
 		}
 	}
@@ -299,8 +299,11 @@ func takesPart(s *classify.Server) bool {
 // with the best priorities. Their number is capped, to keep the work linear in the number of servers.
 func targetsAmong(cast []*observe.Server) []*observe.Server {
 	rank := func(s *observe.Server) int {
-		if s.IsPrimary() {
+		switch {
+		case s.IsPrimary():
 			return -1
+		case IsDestination(s):
+			return 1
 		}
 		return s.Priority
 	}

@@ -69,6 +69,9 @@ func newVisit(s *observe.Server, why reason) *visit {
 		v.opening = append(v.opening, step{forLogin, login})
 	}
 	v.opening = append(v.opening, transactions...)
+	if s.Hidden { // The old server of a move takes over by PSYNC, and gets no order of a promotion.
+		v.queued = nil
+	}
 	if why == order && s.IsPrimary() && s.HasFailover {
 		v.queued = slices.Concat(v.queued, handOver)
 	}
