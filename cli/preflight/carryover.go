@@ -24,8 +24,13 @@ func CarryOver(from *remote.Node, to []*remote.Node, where string) (f Findings) 
 	if err := f.addCommands(from, to[0]); err != nil {
 		f.doubt("the commands cannot be compared: %v", err)
 	}
-	if from.Info.Int("number_of_cached_scripts") > to[0].Info.Int("number_of_cached_scripts") {
-		f.note("cached scripts stay behind, so EVALSHA gets NOSCRIPT once. Most libraries then load the script again")
+	return f
+}
+
+// ScriptsLeft notes that from has more cached scripts than to.
+func ScriptsLeft(from, to *remote.Node) (f Findings) {
+	if from.Info.Int("number_of_cached_scripts") > to.Info.Int("number_of_cached_scripts") {
+		f.note("cached scripts stay behind, so EVALSHA may get NOSCRIPT once. Most libraries then load the script again")
 	}
 	return f
 }

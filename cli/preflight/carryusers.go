@@ -21,9 +21,18 @@ func UsersToCarry(from, to *remote.Node) (commands [][]string, f Findings) {
 		f.doubt("the users cannot be copied: %v", err)
 		return nil, f
 	}
+	fromCategories, err := readCategories(from)
+	toCategories, otherErr := readCategories(to)
+	if err = cmp.Or(err, otherErr); err != nil {
+		f.note("not tried: whether the users' categories have the same commands on both sides: %v", err)
+		toCategories = categories{}
+	}
 	own := "user " + cmp.Or(to.Target.User, "default")
 	for _, item := range slices.Sorted(maps.Keys(wanted)) { // Roles come before users.
 		line, dropped := withoutUnknown(wanted[item], to)
+		if item != own {
+			line = withSameCommands(fromCategories, toCategories, wanted[item], line)
+		}
 		words := strings.Fields(line)
 		command, rules := []string{"ACL", "SET" + strings.ToUpper(words[0]), words[1]}, words[2:]
 		if len(dropped) > 0 {
@@ -33,8 +42,7 @@ func UsersToCarry(from, to *remote.Node) (commands [][]string, f Findings) {
 		switch {
 		case item == own:
 			rules = f.addOwnUser(item, rules, strings.Fields(strings.TrimPrefix(found[item], item)), to)
-		case !IsOurs(to) && (words[0] == "role" || roleRule.MatchString(line)),
-			!hasVersion(to.Info["valkey_version"], 9, 1) && databaseRule.MatchString(line):
+		case hasForeignRules(line, to):
 			f.doubt("the %s has roles or database rules, which %s lacks: create it there by hand", item, to.Target.Address())
 			rules = nil
 		case words[0] == "user":
@@ -50,6 +58,12 @@ func UsersToCarry(from, to *remote.Node) (commands [][]string, f Findings) {
 		}
 	}
 	return commands, f
+}
+
+// hasForeignRules reports whether a line of ACL LIST has roles or database rules that the server to lacks.
+func hasForeignRules(line string, to *remote.Node) bool {
+	return !IsOurs(to) && (strings.HasPrefix(line, "role ") || roleRule.MatchString(line)) ||
+		!hasVersion(to.Info["valkey_version"], 9, 1) && databaseRule.MatchString(line)
 }
 
 // addOwnUser names the differences in the task's user, and returns the passwords that it lacks on to.

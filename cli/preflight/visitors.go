@@ -14,6 +14,19 @@ import (
 // Visitors are the connections of an old server that do not belong to the fleet, counted by host.
 type Visitors struct {
 	Sentinels, Clients map[string]int64
+	// rows has the lines of Clients, each with its host.
+	rows []sentinels.Row
+}
+
+// Those counts the clients for which a line of CLIENT LIST matches, by host.
+func (v Visitors) Those(matches func(sentinels.Row) bool) map[string]int64 {
+	counts := map[string]int64{}
+	for _, c := range v.rows {
+		if matches(c) {
+			counts[c["host"]]++
+		}
+	}
+	return counts
 }
 
 var sentinelName = regexp.MustCompile(`^sentinel-(\w{8})-(cmd|pubsub)$`)
@@ -23,7 +36,7 @@ const sentinelIdleMax = 10
 
 // SortVisitors sorts the lines of CLIENT LIST. sentinelIDs are the fleet's sentinels.
 func SortVisitors(clients []sentinels.Row, sentinelIDs []string) Visitors {
-	v := Visitors{map[string]int64{}, map[string]int64{}}
+	v := Visitors{Sentinels: map[string]int64{}, Clients: map[string]int64{}}
 	for _, c := range clients {
 		host, _ := client.SplitAddress(c["addr"])
 		if strings.Contains(c["flags"], "U") {
@@ -33,6 +46,8 @@ func SortVisitors(clients []sentinels.Row, sentinelIDs []string) Visitors {
 		case strings.ContainsAny(c["flags"], "SM"):
 		case name == nil:
 			v.Clients[host]++
+			c["host"] = host
+			v.rows = append(v.rows, c)
 		case slices.ContainsFunc(sentinelIDs, func(id string) bool { return strings.HasPrefix(id, name[1]) }):
 		case name[2] == "cmd" && c.Int("idle") <= sentinelIdleMax:
 			v.Sentinels[host]++
