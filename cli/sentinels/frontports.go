@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"slices"
+	"strings"
 	"time"
 
 	"valkey/cli/client"
@@ -25,6 +26,8 @@ type FrontPort struct {
 	ID, IP, Port            string
 	Clients                 int64
 	KeepsSessions, IsFormer bool
+	// Unreached has the addresses of the servers that it does not reach.
+	Unreached []string
 	// Text says whom it reaches. Warning is "" if all is well.
 	Text, Warning string
 }
@@ -40,6 +43,7 @@ func FrontPorts(replies ...resp.Value) (all []FrontPort) {
 			all = append(all, FrontPort{
 				ID: r["id"], IP: r["ip"], Port: r["port"], Clients: r.Int("clients"), Text: r["text"], Warning: r["warning"],
 				KeepsSessions: r["keeps-sessions"] == "yes", IsFormer: r["former"] == "yes",
+				Unreached: strings.Fields(r["unreached-servers"]),
 			})
 		}
 	}

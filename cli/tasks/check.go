@@ -8,7 +8,6 @@ import (
 	"maps"
 	"net"
 	"slices"
-	"sync"
 	"time"
 
 	"valkey/cli/client"
@@ -16,7 +15,6 @@ import (
 	"valkey/cli/report"
 	"valkey/cli/retry"
 	"valkey/cli/sentinels"
-	"valkey/frontend/resp"
 )
 
 // checkAgainAfter is the pause before check looks again at a gap that may be passing.
@@ -37,8 +35,10 @@ type rehearsed struct {
 	outages []*gap
 	unfit   []string
 	untried []string
-	// warnings are about front ports, and do not fail the task.
+	// warnings are about front ports and the way back of a move, and do not fail the task.
 	warnings []string
+	// follows is set while the primary is the old server of a move.
+	follows bool
 
 	// cluster is the id of the strict cluster of which the primary is a shard, if any.
 	cluster string
@@ -112,7 +112,7 @@ func checkClusterWarnings(ctx context.Context, d *directory, shard string) error
 	}
 }
 
-// rehearse sends SENTINEL REHEARSE to all sentinels concurrently, since each may spend seconds waiting on a firewall.
+// rehearse has all sentinels rehearse, and merges their findings.
 func rehearse(r *runner, name string) (*rehearsed, error) {
 	v, err := r.dir.latestView(name)
 	if err != nil {
@@ -120,27 +120,23 @@ func rehearse(r *runner, name string) (*rehearsed, error) {
 	}
 	all := slices.DeleteFunc(slices.Clone(r.dir.sentinels), func(s *remote.Node) bool { return s == v.asked })
 	all = slices.Insert(all, 0, v.asked)
-	replies, errs := make([][]sentinels.Row, len(all)), make([]error, len(all))
-	frontPorts := make([]resp.Value, len(all))
-	var asking sync.WaitGroup
-	for i, s := range all {
-		asking.Go(func() { // The goroutine ends within the node's command timeout.
-			reply, err := s.Repeatable("SENTINEL", "REHEARSE", name)
-			replies[i], errs[i] = sentinels.Rows(reply), err
-			if err == nil {
-				frontPorts[i], _ = s.Repeatable("SENTINEL", "FRONT-PORTS", name) // An older sentinel knows none.
-			}
-		})
+	askedAt := time.Now()
+	replies, errs := askToRehearse(all, name)
+	found := &rehearsed{
+		name: name, primary: addressOf(v.record), cluster: v.record["shard-cluster"], follows: sentinels.FollowsOld(v.record),
 	}
-	asking.Wait()
-	found := &rehearsed{name: name, primary: addressOf(v.record)}
-	found.warnings = frontWarnings(sentinels.FrontPorts(frontPorts...))
-	found.cluster = v.record["shard-cluster"]
+	if found.follows {
+		tryOldServer(r.dir, found.primary, replies[0])
+	}
 	for i, s := range all {
 		found.add(s, replies[i], errs[i])
 	}
 	v.dropRetired()
 	found.addLinks(v)
+	if v.record["move-from"] != "" {
+		return found, found.addMove(r, name, askedAt)
+	}
+	found.warnings = frontWarnings(frontPortsAt(all, name))
 	return found, nil
 }
 
@@ -156,6 +152,9 @@ func (x *rehearsed) add(s *remote.Node, findings []sentinels.Row, err error) {
 		x.addUnasked(err)
 		return
 	}
+	if x.follows {
+		findings = asCutOver(findings)
+	}
 	first := x.findings == nil
 	if first {
 		x.findings = findings
@@ -163,6 +162,10 @@ func (x *rehearsed) add(s *remote.Node, findings []sentinels.Row, err error) {
 	for _, row := range findings {
 		own := row["check"] == "sentinel" || row["check"] == "hand-over"
 		switch {
+		case client.Code(row["code"]) == client.MoveRehearsal && !x.follows && row["check"] == "move":
+			x.addMoveGap(s.String()+": "+row["problem"], row["remedy"])
+		case client.Code(row["code"]) == client.MoveRehearsal && !x.follows:
+			x.addMoveGap(row["problem"], row["remedy"])
 		case !first && !own, row["result"] == "ok":
 		case row["result"] == "untried":
 			x.addUntried(row["server"] + ": " + row["untried"])

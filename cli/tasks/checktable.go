@@ -19,6 +19,9 @@ const followedMax = 3
 // could not be tried.
 func (x *rehearsed) print(w io.Writer) {
 	fmt.Fprintf(w, "%s: the primary is %s\n", x.name, x.primary)
+	if x.follows {
+		fmt.Fprintln(w, "That is the old server, so the cut-over is rehearsed in place of a failover.")
+	}
 	x.printTable(w)
 	printParagraph(w, "", x.unfit)
 	printGaps(w, slices.Concat(x.gaps, x.outages))
@@ -95,8 +98,16 @@ func (x *rehearsed) printTable(w io.Writer) {
 		return
 	}
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "\nSERVER\tCOULD REPLACE THE PRIMARY\tCOULD FOLLOW\tWITHOUT ITS MACHINE")
+	if x.follows {
+		fmt.Fprintln(table, "\nSERVER\tCOULD FOLLOW")
+	} else {
+		fmt.Fprintln(table, "\nSERVER\tCOULD REPLACE THE PRIMARY\tCOULD FOLLOW\tWITHOUT ITS MACHINE")
+	}
 	for _, line := range lines {
+		if x.follows {
+			fmt.Fprintf(table, "%s\t%s\n", line.address, line.followed())
+			continue
+		}
 		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", line.address, cmp.Or(line.lead, "-"), line.followed(),
 			cmp.Or(line.loss, "it does not answer"))
 	}

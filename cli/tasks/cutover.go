@@ -31,6 +31,8 @@ type cutOver struct {
 	successor *remote.Node
 	// hasRaisedPriority is set once the task has made the fleet's servers candidates.
 	hasRaisedPriority bool
+	// replicas are those of the old server before the hand-over, which may end their links.
+	replicas oldReplicas
 }
 
 func planCutOver(ctx context.Context, r *runner, _ []string) (*plan, error) {
@@ -55,11 +57,21 @@ func planCutOver(ctx context.Context, r *runner, _ []string) (*plan, error) {
 	default:
 		t.planHandOver(ctx)
 	}
+	if slices.ContainsFunc(t.own, func(n *remote.Node) bool { return !isAnnounced(n) }) {
+		p.addRecovery(func(context.Context) error { return t.setOnEach("replica-announced", "yes") },
+			"let the sentinels name the fleet's replicas to clients")
+	}
 	if !r.opts.dead {
 		p.addRecovery(t.retireOld, "make sure that the old server takes no more writes")
 	}
 	p.add(t.switchOn, "switch exactly once on")
 	return p, nil
+}
+
+// isAnnounced reports whether n is known to have replica-announced yes. A primary's INFO does not say.
+func isAnnounced(n *remote.Node) bool {
+	value, _, _ := n.Directive("replica-announced") // If that is refused, setting it names the cause.
+	return value == "yes"
 }
 
 func (t *cutOver) planHandOver(ctx context.Context) {
@@ -68,27 +80,52 @@ func (t *cutOver) planHandOver(ctx context.Context) {
 		rank := func(n *remote.Node) uint64 { return uint64(n.Info.Int("slave_priority") - 1) } // 0 comes last.
 		return cmp.Compare(rank(a), rank(b))
 	})
+	rehearsal := t.rehearse()
 	t.addComparison(old, t.successor)
 	t.addUsers(old, t.own)
 	p.add(t.prepareOld, "let the old server log in to the fleet")
-	p.add(t.handOver, "hand over to %s; writers wait for about a second, and all clients reconnect",
-		t.successor.Target.Address())
+	p.add(t.handOver, "hand over to %s; %s", t.successor.Target.Address(), handOverCosts)
 
 	p.include(preflight.CarryOver(old, t.own, "in valkey_config, and run the playbook"))
+	p.include(preflight.ScriptsLeft(old, t.successor))
 	p.include(preflight.Evictions(t.own...))
-	t.doubtDirectClients()
+	t.examineOldClients(t.successor)
 	if old.Info["config_file"] == "" {
 		p.doubt("the old server has no configuration file, so it takes writes again if it restarts")
 	}
 	if !preflight.ReadsOurDumps(old) {
 		p.doubt("%s cannot read the fleet's data, so there is no way back. It keeps the data that it has at the hand-over",
 			preflight.Product(old))
+		t.planFrozen()
 	}
+	t.includeRehearsal(rehearsal, t.successor)
+	untried, err := t.old.checkCouldFollow(t.successor)
+	if untried != nil {
+		p.note("not tried: whether the old server can follow the fleet. If not, writers wait 5 s in vain: %v", untried)
+	} else if err == nil {
+		t.ui.Checked("the old server connects to %s, which admits the replicas' login", t.successor.Target.Address())
+	}
+	p.require(err)
 	p.require(t.checkUnwatched())
 	p.require(remote.Each(t.own, preflight.CheckTakesData))
 	p.require(t.checkDisks(ctx))
 	if knows, err := old.Knows("failover"); !knows && err == nil {
 		p.require(fmt.Errorf("%s lacks the command FAILOVER, which came with Redis 6.2: %s", old, byStopping))
+	}
+}
+
+// planFrozen says what becomes of the readers of an old server that cannot follow the fleet.
+func (t *cutOver) planFrozen() {
+	t.replicas = t.findOldReplicas()
+	all := append([]*remote.Node{t.old.Node}, t.replicas.usable...)
+	failures := slices.Clone(t.replicas.failures)
+	for _, n := range all {
+		failures = append(failures, preflight.Refuses(n, "CONFIG", "SET", "replica-serve-stale-data", "no"))
+	}
+	t.plan.note("reads at %s will get MASTERDOWN in place of stale data, by replica-serve-stale-data no",
+		remote.Addresses(all))
+	if err := errors.Join(failures...); err != nil {
+		t.plan.doubt("readers would get stale data from these servers, so stop them after the task: %v", err)
 	}
 }
 
@@ -113,31 +150,12 @@ func (t *cutOver) planRest() {
 	}
 }
 
-func (t *cutOver) planWithoutOld() {
-	p := t.plan
-	if !t.old.IsSilent() || slices.ContainsFunc(t.own, func(n *remote.Node) bool { return !isCutOff(n) }) {
-		p.require(fmt.Errorf("%s is running: stop it, or leave --dead out", t.old.Node))
-	}
-	p.doubt("nothing can be compared, and the old server's users are not copied. Unless it was shut down cleanly, its " +
-		"last writes may be lost. Make sure that it and its sentinels stay stopped")
-	p.addRecovery(func(ctx context.Context) error {
-		if err := t.makeCandidates(); err != nil {
-			return err
-		}
-		return t.failOver(ctx)
-	}, "promote the server that has the most data")
-}
-
 func (t *cutOver) prepareOld(ctx context.Context) error {
-	untried, err := t.old.checkReaches(t.successor)
-	if err != nil {
+	if _, err := t.old.checkReaches(t.successor); err != nil { // The comparison may have taken minutes.
 		return err
 	}
-	if untried != nil {
-		t.ui.Say("Note: writers wait 5 s in vain if the old server cannot connect to the fleet, which was not tried: %v",
-			untried)
-	}
-	if err = t.old.prepareToFollow(t.successor); remote.Refusal(err) == "" {
+	err := t.old.prepareToFollow(t.successor)
+	if remote.Refusal(err) == "" {
 		return err
 	}
 	t.ui.Say("Note: %v. Unless its masterauth is the fleet's password already, %s", err, byStopping)
@@ -145,7 +163,7 @@ func (t *cutOver) prepareOld(ctx context.Context) error {
 }
 
 func (t *cutOver) handOver(ctx context.Context) error {
-	if err := t.checkUnwatched(); err != nil {
+	if err := cmp.Or(t.checkUnwatched(), t.checkFrontPorts(t.successor)); err != nil {
 		return err
 	}
 	if err := t.makeCandidates(); err != nil {
@@ -179,6 +197,11 @@ func (t *cutOver) makeCandidates() error {
 func (t *cutOver) retireOld(context.Context) error {
 	old := t.old
 	err := old.Refresh()
+	isFrozen := err == nil && (old.Info["role"] == "master" || old.Info["master_port"] == "0" ||
+		!preflight.ReadsOurDumps(old.Node))
+	if isFrozen && len(t.replicas.usable)+len(t.replicas.failures) == 0 {
+		t.replicas = t.findOldReplicas()
+	}
 	switch {
 	case err != nil:
 	case old.Info["role"] == "master":
@@ -196,6 +219,15 @@ func (t *cutOver) retireOld(context.Context) error {
 	if err != nil {
 		t.ui.Say("Warning: the old server may take writes again after a restart, so stop it once you need no way back: %v",
 			err)
+	}
+	if !isFrozen {
+		return nil
+	}
+	if err := old.refuseReads(t.replicas); err != nil {
+		t.ui.Say("Warning: readers may get stale data from these servers, so stop them: %v", err)
+	} else {
+		t.ui.Say("Note: the old server does not follow the fleet, so it and %s refuse reads. Stop any other replica of it, "+
+			"whose readers get stale data", report.Count(len(t.replicas.usable), "replica"))
 	}
 	return nil
 }

@@ -1,9 +1,11 @@
 package tasks
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 
 	"valkey/cli/preflight"
@@ -17,6 +19,8 @@ type goBack struct {
 	*move
 	// formerMinSync is the min-sync-replicas that the task has switched off, or "".
 	formerMinSync string
+	// formerAddress has the old server's own values of the directives that announce has changed.
+	formerAddress map[string]string
 }
 
 func planGoBack(ctx context.Context, r *runner, _ []string) (*plan, error) {
@@ -24,7 +28,7 @@ func planGoBack(ctx context.Context, r *runner, _ []string) (*plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	t, p := &goBack{move: m}, m.plan
+	t, p := &goBack{move: m, formerAddress: map[string]string{}}, m.plan
 	p.title = fmt.Sprintf("Take %s back to %s", m.fleet.name, m.old.Target.Address())
 	p.abort = t.abort
 	p.result = func() string {
@@ -33,29 +37,33 @@ func planGoBack(ctx context.Context, r *runner, _ []string) (*plan, error) {
 	}
 	if sentinels.FollowsOld(m.fleet.record) {
 		p.note("the old server is the primary already")
-	} else if err := t.planHandOver(); err != nil {
+	} else if err := t.planHandOver(ctx); err != nil {
 		return nil, err
 	}
 	p.addRecovery(func(ctx context.Context) error {
-		if err := errors.Join(t.setPriority("0"), t.setOnEach("min-sync-replicas", "0")); err != nil {
+		t.restoreAddress()
+		if err := errors.Join(t.setPriority("0"), t.setOnEach("min-sync-replicas", "0"),
+			t.setOnEach("replica-announced", "no")); err != nil {
 			return err
 		}
 		return t.wait.settle(ctx, p.healthy)
-	}, "keep the fleet's servers from being promoted")
+	}, "keep the fleet's servers from being promoted, and from the clients of the old sentinels")
 	return p, nil
 }
 
-func (t *goBack) planHandOver() error {
+func (t *goBack) planHandOver(ctx context.Context) error {
 	p, primary, old := t.plan, t.fleet.primary, t.old.Node
 	if err := t.checkOld(); err != nil {
 		return fmt.Errorf("the old server cannot take the data: %w", err)
 	}
+	rehearsal := t.rehearse()
 	p.add(t.link, "have the old server follow %s", primary.Target.Address())
 	t.addComparison(primary, old)
 	t.addUsers(primary, []*remote.Node{old})
+	t.addReplicasUsers()
+	t.addScripts()
 	p.add(t.switchOff, "switch strict mode off")
-	p.add(func(ctx context.Context) error { return t.failOver(ctx, coordinatedTo(old)...) },
-		"hand over to the old server; writers wait for about a second, and all clients reconnect")
+	p.add(t.handOver, "hand over to the old server; %s", handOverCosts)
 
 	p.include(preflight.CarryOver(primary, []*remote.Node{old}, "there with CONFIG SET"))
 	p.include(preflight.Evictions(old))
@@ -75,7 +83,72 @@ func (t *goBack) planHandOver() error {
 		p.note("the archive gets no writes until the next cut-over")
 	}
 	p.require(t.checkUnwatched())
+	p.require(preflight.CheckPermitsSync(old, primary))
+	t.planLink(ctx)
+	t.planAddress()
+	t.examineFleetClients()
+	if !preflight.SharesLogin(primary) { // The replicas' user is among those that are copied.
+		rehearsal.gaps = slices.DeleteFunc(rehearsal.gaps, func(g moveGap) bool { return g.isLogin })
+	}
+	t.includeRehearsal(rehearsal, old)
 	return nil
+}
+
+// planLink requires that an old server gets the fleet's stream if it is set to, since the task would set nothing else.
+func (t *goBack) planLink(ctx context.Context) {
+	old, primary := t.old, t.fleet.primary
+	if old.Info["role"] == "master" {
+		return
+	}
+	hasLogin, _ := old.hasLoginOf(primary) // If that is refused, so is setting it.
+	if !isLinked(old.Node) && (!hasLogin || upstreamOf(old.Node) != primary.Target.Address()) {
+		t.plan.note("not tried: whether the old server can connect to %s. If not, the first step fails, and the fleet "+
+			"goes on as it is", primary.Target.Address())
+		return
+	}
+	err := t.wait.within(ctx, briefTrouble, func() error {
+		if err := primary.Refresh(); err != nil {
+			return err
+		}
+		if err := t.fleet.checkReplica(old.Node); errors.Is(err, errUnlinked) {
+			return err
+		}
+		return nil // The first step waits for one that is in a full sync, or behind.
+	})
+	if errors.Is(err, errUnlinked) {
+		t.plan.require(fmt.Errorf("%s gets nothing from %s, although it is set to follow: see its log, and open the "+
+			"firewall or correct the certificates", old.Node, primary))
+	}
+}
+
+// addReplicasUsers adds the step that copies the users to the old server's replicas, which its sentinels may promote.
+// One that does not take them stops nothing, since no client needs it yet.
+func (t *goBack) addReplicasUsers() {
+	const remedy = "create them there by hand before you start the old sentinels"
+	replicas := t.findOldReplicas()
+	for _, err := range replicas.failures {
+		t.plan.doubt("a replica of the old server will not get the users, so %s: %v", remedy, err)
+	}
+	t.plan.add(func(context.Context) error {
+		replicas := t.findOldReplicas()
+		for _, n := range replicas.usable {
+			if err := t.copyUsers(t.fleet.primary, n); err != nil {
+				replicas.failures = append(replicas.failures, fmt.Errorf("%s: %w", n, err))
+			}
+		}
+		for _, err := range replicas.failures {
+			t.ui.Say("Warning: a replica of the old server may lack users, so %s: %v", remedy, err)
+		}
+		return nil
+	}, "copy them to the replicas that are linked to the old server (%s)",
+		cmp.Or(remote.Addresses(replicas.usable), "none so far"))
+}
+
+func (t *goBack) handOver(ctx context.Context) error {
+	if err := t.checkFrontPorts(t.old.Node); err != nil {
+		return err
+	}
+	return t.failOver(ctx, coordinatedTo(t.old.Node)...)
 }
 
 func (t *goBack) checkOld() error {
@@ -113,6 +186,9 @@ func (t *goBack) link(ctx context.Context) error {
 	}); err != nil {
 		return err
 	}
+	if err := t.announce(ctx); err != nil {
+		return err
+	}
 	return preflight.CheckTakesData(t.old.Node)
 }
 
@@ -125,6 +201,7 @@ func (t *goBack) switchOff(ctx context.Context) error {
 
 func (t *goBack) abort() string {
 	followsOld, err := t.outcome()
+	t.restoreAddress()
 	switch {
 	case err != nil:
 		return outcomeUnknown

@@ -32,6 +32,9 @@ type move struct {
 	hasFailedOver bool
 }
 
+// handOverCosts ends the text of a hand-over's step.
+const handOverCosts = "writers wait for about a second, and clients reconnect unless a front port keeps their sessions"
+
 // moveRules accept a fleet whose failovers do not work yet, or no longer.
 var moveRules = policy{needsNoFailover: true}
 
@@ -124,6 +127,9 @@ func (m *move) addUsers(from *remote.Node, to []*remote.Node) {
 			all = append(all, command[2])
 		}
 		names = strings.Join(all, ", ")
+		for _, n := range to {
+			m.plan.require(preflight.Refuses(n, commands[0]...))
+		}
 	}
 	m.plan.add(func(context.Context) error {
 		return remote.Each(to, func(n *remote.Node) error { return m.copyUsers(from, n) })

@@ -2,21 +2,22 @@ package tasks
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"valkey/cli/preflight"
+	"valkey/cli/remote"
 	"valkey/cli/sentinels"
-	"valkey/frontend/resp"
 )
 
 // visitorSamples is how often the old server's clients are listed, pollEvery apart. That outlasts the period of the
 // front ports' reports, and finds applications that connect for each request.
 const visitorSamples = 20
 
-// visitors returns who uses the old server apart from the fleet.
-func (m *move) visitors() (preflight.Visitors, error) {
+// visitors returns who uses the server n apart from the fleet.
+func (m *move) visitors(n *remote.Node) (preflight.Visitors, error) {
 	own, err := m.fleet.asked.Repeatable("SENTINEL", "MYID")
 	if err != nil {
 		return preflight.Visitors{}, err
@@ -25,23 +26,18 @@ func (m *move) visitors() (preflight.Visitors, error) {
 	for _, peer := range m.fleet.peerRows {
 		ids = append(ids, peer["runid"])
 	}
-	clients, err := m.old.OtherClients()
+	clients, err := n.OtherClients()
 	return preflight.SortVisitors(clients, ids), err
 }
 
 // relayed returns the number of connections that front ports hold, by host. The fleet's own hosts are always included,
 // since their rehearsals make brief connections.
 func (m *move) relayed() map[string]int64 {
-	var replies []resp.Value
-	for _, s := range m.dir.sentinels {
-		reply, _ := s.Repeatable("SENTINEL", "FRONT-PORTS", m.fleet.name) // Clients of an unknown one count as direct.
-		replies = append(replies, reply)
-	}
 	counts := map[string]int64{}
 	for _, n := range slices.Concat(m.own, m.dir.sentinels) {
 		counts[n.Target.Host] = 0
 	}
-	for _, port := range sentinels.FrontPorts(replies...) {
+	for _, port := range frontPortsAt(m.dir.sentinels, m.fleet.name) { // Clients of an unknown one count as direct.
 		counts[port.IP] += port.Clients
 	}
 	return counts
@@ -49,7 +45,7 @@ func (m *move) relayed() map[string]int64 {
 
 // checkUnwatched fails if other sentinels watch the old server. They would undo a change of its role.
 func (m *move) checkUnwatched() error {
-	v, err := m.visitors()
+	v, err := m.visitors(m.old.Node)
 	if err != nil || len(v.Sentinels) == 0 {
 		return err
 	}
@@ -57,23 +53,91 @@ func (m *move) checkUnwatched() error {
 		m.old.Target.Address(), preflight.ListHosts(v.Sentinels))
 }
 
-// doubtDirectClients names the clients that bypass the front ports.
-func (m *move) doubtDirectClients() {
+// examineOldClients names the old server's clients that bypass the front ports, and stops the plan at those of a front
+// port that could not log in to successor.
+func (m *move) examineOldClients(successor *remote.Node) {
+	users := preflight.LockedOut(m.old.Node, successor)
 	samples := make([]preflight.Sample, visitorSamples)
+	lockedOut := map[string]int{} // in how many samples, by host
 	for i := range samples {
-		v, err := m.visitors()
+		v, err := m.visitors(m.old.Node)
 		if err != nil {
 			return // checkUnwatched reports it.
 		}
 		samples[i] = preflight.Sample{Clients: v.Clients, Relayed: m.relayed()}
+		for host, n := range v.Those(isOfUsers(users)) {
+			if others := v.Clients[host] - n; others < samples[i].Relayed[host] {
+				lockedOut[host]++
+			}
+		}
 		time.Sleep(pollEvery)
 	}
+	m.doubtDirectClients(samples)
+	for _, host := range slices.Sorted(maps.Keys(lockedOut)) {
+		if lockedOut[host] > visitorSamples/2 { // The front ports' counts lag.
+			m.stopFor(host, fmt.Sprintf("clients of the front port on %s are the user %s, which needs no password now, and "+
+				"get NOAUTH from the fleet unless they send its password", host, strings.Join(users, ", ")),
+				"give that application a user")
+		}
+	}
+}
+
+func isOfUsers(users []string) func(sentinels.Row) bool {
+	return func(c sentinels.Row) bool { return slices.Contains(users, c["user"]) }
+}
+
+func (m *move) doubtDirectClients(samples []preflight.Sample) {
 	if hosts := preflight.Restless(samples); len(hosts) > 0 {
 		m.plan.doubt("cannot tell whether all clients on %s use the front port, since they come and go. There, "+
 			"ss -tnp 'dport = :%d' should show no application", strings.Join(hosts, ", "), m.old.Target.Port)
 	}
+	reads := "Their reads are current only for as long as the old server follows the fleet"
+	if !preflight.ReadsOurDumps(m.old.Node) {
+		reads = "Their reads will fail too, so readers cannot wait"
+	}
 	if direct := preflight.Direct(samples); len(direct) > 0 {
 		m.plan.doubt("connections still go to the old server without a front port: %s. Their writes will get READONLY, "+
-			"unless they ask the fleet's sentinels for the primary", preflight.ListHosts(direct))
+			"unless they ask the fleet's sentinels for the primary. %s", preflight.ListHosts(direct), reads)
 	}
+}
+
+// examineFleetClients stops the plan at the fleet's clients whose users the old server would lack.
+func (m *move) examineFleetClients() {
+	users := preflight.LockedOut(m.fleet.primary, m.old.Node)
+	if len(users) == 0 {
+		return
+	}
+	v, _ := m.visitors(m.fleet.primary) // The plan has a doubt about each of these users anyway.
+	for _, user := range users {
+		for _, host := range slices.Sorted(maps.Keys(v.Those(isOfUsers([]string{user})))) {
+			m.stopFor(host, fmt.Sprintf("clients on %s are the user %s, as which they could not log in to the old server",
+				host, user), "create or correct it there")
+		}
+	}
+}
+
+// noteUncarried names the clients of front ports whose connections end at the hand-over.
+func (m *move) noteUncarried(ports []sentinels.FrontPort) {
+	closing, isAnyKept := map[string]int64{}, false
+	for _, p := range ports {
+		if p.KeepsSessions {
+			isAnyKept = true
+		} else if p.ID != "" {
+			closing[p.Address()] += p.Clients
+		}
+	}
+	if len(closing) > 0 {
+		m.plan.note("clients of front ports without --keep-sessions are closed once: %s", preflight.ListHosts(closing))
+	}
+	if !isAnyKept {
+		return
+	}
+	v, _ := m.visitors(m.fleet.primary) // The last note covers what cannot be listed.
+	for _, kind := range []struct{ flag, name string }{{"O", "MONITOR"}, {"t", "client-side caching (CLIENT TRACKING)"}} {
+		if hosts := v.Those(func(c sentinels.Row) bool { return strings.Contains(c["flags"], kind.flag) }); len(hosts) > 0 {
+			m.plan.note("clients that use %s are closed once: %s", kind.name, preflight.ListHosts(hosts))
+		}
+	}
+	m.plan.note("clients that use CLIENT REPLY OFF or SKIP, or a front port of release 0.8.0 or older, are closed once " +
+		"too. Neither can be seen from here")
 }

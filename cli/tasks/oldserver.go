@@ -1,12 +1,12 @@
 package tasks
 
 import (
+	"cmp"
 	"context"
-	"fmt"
-	"strconv"
+	"errors"
+	"slices"
 	"strings"
 
-	"valkey/cli/client"
 	"valkey/cli/remote"
 	"valkey/cli/retry"
 	"valkey/cli/sentinels"
@@ -25,13 +25,29 @@ func (f *fleet) checkOwnsPrimary() error {
 	return nil
 }
 
+// loginDirectives returns the directives with which a replica logs in.
+func (o oldServer) loginDirectives() []string {
+	if o.Target.TLS {
+		return []string{"masteruser", "masterauth", "tls-replication"}
+	}
+	return []string{"masteruser", "masterauth"}
+}
+
+// hasLoginOf reports whether the server would log in to a primary as example does.
+func (o oldServer) hasLoginOf(example *remote.Node) (bool, error) {
+	for _, name := range o.loginDirectives() {
+		wanted, _, err := example.Directive(name)
+		found, _, otherErr := o.Directive(name)
+		if err = cmp.Or(err, otherErr); err != nil || found != wanted {
+			return false, err
+		}
+	}
+	return true, nil
+}
+
 // prepareToFollow gives the server the login of the fleet's replicas, and has it refuse writes as a replica.
 func (o oldServer) prepareToFollow(example *remote.Node) error {
-	names := []string{"masteruser", "masterauth"}
-	if o.Target.TLS {
-		names = append(names, "tls-replication")
-	}
-	for _, name := range names {
+	for _, name := range o.loginDirectives() {
 		value, _, err := example.Directive(name)
 		if err == nil {
 			err = o.Order("CONFIG", "SET", name, value)
@@ -41,27 +57,6 @@ func (o oldServer) prepareToFollow(example *remote.Node) error {
 		}
 	}
 	return o.Order("CONFIG", "SET", "replica-read-only", "yes")
-}
-
-// checkReaches fails if the server cannot connect to replica, as a hand-over needs. Only MIGRATE makes a primary dial,
-// and the replica refuses the key. If that cannot be tried, the sentinels give up a stuck hand-over after 5 s.
-func (o oldServer) checkReaches(replica *remote.Node) (untried, err error) {
-	const key, dialMs = probeKey + ":cut-over", "500"
-	if o.Target.TLS {
-		return fmt.Errorf("%s uses TLS", o.Node), nil
-	}
-	if err := o.Order("SET", key, "", "PX", "5000"); err != nil {
-		return err, nil
-	}
-	defer func() { _ = o.Order("DEL", key) }() // The key expires anyway.
-	err = o.Order("MIGRATE", replica.Target.Host, strconv.Itoa(replica.Target.Port), key, "0", dialMs, "COPY")
-	switch {
-	case client.Code("IOERR").In(remote.Refusal(err)):
-		return nil, fmt.Errorf("%s cannot connect to %s: open that port to it in the firewall", o.Node, replica)
-	case retry.IsFinal(err):
-		return err, nil
-	}
-	return nil, nil
 }
 
 // release closes the clients of a server that has handed over, and ends its pause. The sentinels do the same, but in a
@@ -77,6 +72,23 @@ func (o oldServer) release() error {
 
 // detach makes the server a replica of nothing, so that it keeps its data and refuses writes.
 func (o oldServer) detach() error { return o.Order("REPLICAOF", "127.0.0.1", "0") }
+
+// refuseReads has a detached server and its replicas answer MASTERDOWN, since their data is frozen. The replicas' links
+// are closed, which would otherwise count as up for a minute.
+func (o oldServer) refuseReads(replicas oldReplicas) error {
+	failures := slices.Clone(replicas.failures)
+	for _, n := range append([]*remote.Node{o.Node}, replicas.usable...) {
+		err := n.Order("CONFIG", "SET", "replica-serve-stale-data", "no")
+		if err == nil {
+			err = n.Order("CLIENT", "KILL", "TYPE", "replica")
+		}
+		if err == nil && n.Info["config_file"] != "" {
+			err = n.Order("CONFIG", "REWRITE")
+		}
+		failures = append(failures, err)
+	}
+	return errors.Join(failures...)
+}
 
 // learnPassword lets the server log in to the fleet with a new password, and the fleet to it. A server without a
 // password stays so.

@@ -68,13 +68,15 @@ var all = []task{
 	{"rolling", "", rollingOptions, "Run a command for one machine at a time. The primary's comes last, " +
 		"after a coordinated failover.", planRolling},
 	{"check", "", "", "Rehearse a failover, and show which server could replace which, with the error and the remedy " +
-		"for each gap. It changes nothing, and exits with 1 if there is a gap.", planCheck},
+		"for each gap. It changes nothing, and exits with 1 if there is a gap. During a move it also rehearses the next " +
+		"task.", planCheck},
 	{"upgrade-check", "", "", "Name the users, indexes, JSON paths and module settings that behave otherwise after an " +
 		"upgrade, each with the line that restores it. It changes nothing.", planUpgradeCheck},
-	{"cut-over", "", "--dead --yes", "Take over from the old server that the fleet follows. It names what would not " +
-		"carry over, compares the data, hands over without loss, and switches exactly once on.", planCutOver},
-	{"go-back", "", "--yes", "Undo cut-over without loss: the old server is the primary again, and the fleet follows it.",
-		planGoBack},
+	{"cut-over", "", "--dead --skip --yes", "Take over from the old server that the fleet follows. It tries the " +
+		"connections, names what would not carry over, compares the data, hands over without loss, and switches exactly " +
+		"once on.", planCutOver},
+	{"go-back", "", "--skip --yes", "Undo cut-over without loss: the old server is the primary again, and the fleet " +
+		"follows it.", planGoBack},
 	{"shard adopt", "NAME", "--yes", "Make a strict fleet the only shard of a strict cluster, in place. It first names " +
 		"what clients do that a cluster refuses. Sentinel clients and the front port keep working until slots move.",
 		planShardAdopt},
@@ -196,7 +198,8 @@ func table() options.Table[settings] {
 		{Names: "--exec", Value: "<command>", Text: "rolling: a shell command, in which {host} stands for the machine. " +
 			"In a cluster, {port} has it run for each node.",
 			Set: options.Text(func(s *settings) *string { return &s.command })},
-		{Names: "--skip", Value: "<host,...>", Text: "rolling: machines that are done already.",
+		{Names: "--skip", Value: "<host,...>", Text: "rolling: machines that are done already. cut-over, go-back: " +
+			"machines whose failed connections or logins do not stop the task.",
 			Set: options.Text(func(s *settings) *string { return &s.skip })},
 		{Names: "--dead", Text: "shard remove: the shard's servers are gone for good, so give up its keys. " +
 			"cut-over: the old server is stopped, so go on with what the fleet has.",

@@ -1,0 +1,118 @@
+package tasks
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"net"
+	"slices"
+	"time"
+
+	"valkey/cli/remote"
+)
+
+func (t *cutOver) planWithoutOld() {
+	p := t.plan
+	x := t.rehearse()
+	isReplaced := t.lookAtOldSide(x)
+	isFollowed := slices.ContainsFunc(t.own, func(n *remote.Node) bool { return !isCutOff(n) })
+	if !t.old.IsSilent() || isFollowed && !isReplaced {
+		p.require(fmt.Errorf("%s is running: stop it, or leave --dead out", t.old.Node))
+	}
+	p.note("%s", t.ageOfCopy())
+	p.doubt("nothing can be compared, and the old server's users are not copied. Unless it was shut down cleanly, its " +
+		"last writes may be lost. Make sure that it and its sentinels stay stopped")
+	// The applications have no primary now, so none is worse off for these.
+	for _, g := range x.gaps {
+		p.doubt("%s: %s", g.problem, g.remedy)
+	}
+	for _, port := range frontPortsAt(t.dir.presentSentinels(), t.fleet.name) {
+		if problem := frontPortGap(port, t.own...); problem != "" {
+			p.doubt("%s: %s", problem, frontPortRemedy)
+		}
+	}
+	p.addRecovery(func(ctx context.Context) error {
+		if err := t.makeCandidates(); err != nil {
+			return err
+		}
+		return t.failOver(ctx)
+	}, "promote the server that has the most data")
+}
+
+// lookAtOldSide asks the old server's replicas what they are now, and the servers that they or the fleet's follow. It
+// reports whether one of them is a primary.
+func (t *cutOver) lookAtOldSide(x *moveRehearsal) (isReplaced bool) {
+	if x.untried != "" {
+		t.plan.note("not tried: whether a replica of the old server has been promoted, unless the fleet follows that")
+	}
+	roles := map[string]string{} // by address, as a sentinel sees them
+	for _, row := range x.oldServers {
+		if roles[row["target"]] != "master" {
+			roles[row["target"]] = row["role"]
+		}
+	}
+	queue := slices.Sorted(maps.Keys(roles))
+	for _, n := range t.own {
+		queue = append(queue, upstreamOf(n))
+	}
+	seen := slices.Concat(t.own, t.dir.absent, []*remote.Node{t.old.Node})
+	for ; len(queue) > 0 && len(seen) < oldReplicasMax; queue = queue[1:] {
+		n, err := t.dir.serverAt(queue[0])
+		if err != nil || slices.Contains(seen, n) {
+			continue
+		}
+		seen = append(seen, n)
+		err = n.Refresh()
+		switch role := cmp.Or(n.Info["role"], roles[queue[0]]); {
+		case role == "master":
+			isReplaced = true
+			t.stopFor(n.Target.Host, n.String()+" of the old side is a primary, and may have newer writes than the fleet",
+				fmt.Sprintf("send the fleet's servers REPLICAOF %s %d, and run cut-over without --dead", n.Target.Host,
+					n.Target.Port))
+		case err != nil:
+			t.plan.note("not tried: whether this replica of the old server has been promoted: %v", err)
+		default:
+			t.noteSurvivor(n)
+			queue = append(queue, upstreamOf(n))
+		}
+	}
+	return isReplaced
+}
+
+func upstreamOf(n *remote.Node) string {
+	return net.JoinHostPort(n.Info["master_host"], n.Info["master_port"])
+}
+
+// noteSurvivor names a replica of the stopped old server that still runs.
+func (t *cutOver) noteSurvivor(n *remote.Node) {
+	best := t.furthest()
+	if ahead := n.Info.Int("slave_repl_offset") - best.Info.Int("slave_repl_offset"); ahead > 0 {
+		t.plan.doubt("%s of the old side has %d bytes of the stream that the fleet lacks. To keep them, promote it, have "+
+			"the fleet's servers follow it, and run cut-over without --dead", n, ahead)
+	}
+	t.plan.note("%s of the old side still runs, so its readers get frozen data: stop it", n)
+}
+
+func (t *cutOver) furthest() *remote.Node {
+	return slices.MaxFunc(t.own, func(a, b *remote.Node) int {
+		return cmp.Compare(a.Info.Int("slave_repl_offset"), b.Info.Int("slave_repl_offset"))
+	})
+}
+
+// ageOfCopy says when the server with the most data last heard from its primary, and when the sentinels did.
+func (t *cutOver) ageOfCopy() string {
+	best := t.furthest()
+	field := "master_link_down_since_seconds"
+	if isLinked(best) {
+		field = "master_last_io_seconds_ago"
+	}
+	lastSeen := (time.Duration(t.fleet.record.Int("last-ok-ping-reply")) * time.Millisecond).Round(time.Second)
+	if best.Info[field] == "" || best.Info.Int(field) < 0 {
+		return fmt.Sprintf("the age of the fleet's copy is unknown, since %s has not been linked since it started. The old "+
+			"server last answered %s ago", best, lastSeen)
+	}
+	age := time.Duration(best.Info.Int(field)) * time.Second
+	return fmt.Sprintf("the fleet's copy is at least %s old, and lacks any write since then. The old server last "+
+		"answered %s ago", age, lastSeen)
+}

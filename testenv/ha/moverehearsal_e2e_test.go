@@ -1,0 +1,74 @@
+//go:build e2e
+
+package ha_test
+
+import (
+	"fmt"
+	"strings"
+	"syscall"
+	"testing"
+
+	"valkey/testenv"
+	"valkey/testenv/ha"
+)
+
+func TestCheckJudgesTheCutOverWhileTheFleetFollows(t *testing.T) {
+	t.Parallel()
+	op, _ := newMovingFleet(t, testenv.Ours)
+	op.prints("No gap was found", "check")
+
+	op.ask(op.Servers[2], "CONFIG", "SET", "primaryauth", "wrong")
+	op.fails("[move-rehearsal]", "check")
+	op.prints("cut-over would fail", "status")
+	op.fails("Nothing was changed", "cut-over", "--yes")
+
+	op.ask(op.Servers[2], "CONFIG", "SET", "primaryauth", password)
+	op.succeeds("cut-over", "--yes")
+	op.ask(op.namedPrimary(), "SCRIPT", "LOAD", "return 1")
+	op.succeeds("go-back", "--yes")
+	says(t, op.Servers[0], "return 1", "SCRIPT", "SHOW", "e0e1f9fabfc9d4800c877a703b823ac0578ff8db")
+	for _, n := range op.Servers[1:] {
+		says(t, n, "replica_announced:0", "INFO")
+	}
+}
+
+// startOldReplica returns a replica of old, once the sentinels watch it.
+func startOldReplica(op *operator, program testenv.Program, old *ha.Node) *testenv.Server {
+	op.t.Helper()
+	host, port, _ := strings.Cut(old.Addr, ":")
+	replica := program.Start(op.t, "--replicaof", host, port, "--masteruser", user, "--masterauth", password,
+		"--user", user, "on", ">"+password, "~*", "&*", "+@all")
+	for _, s := range op.Sentinels {
+		says(op.t, s, replica.Addr+" role slave", "SENTINEL", "REHEARSE", ha.Name)
+	}
+	testenv.Eventually(op.t, testenv.Patience, "it is linked", func() bool {
+		return strings.Contains(replica.Client(op.t).Do("INFO").(string), "master_link_status:up")
+	})
+	return replica
+}
+
+func TestCutOverWithoutTheOldServerLooksForItsSuccessor(t *testing.T) {
+	t.Parallel()
+	op, old := newMovingFleet(t, testenv.Valkey)
+	heir := startOldReplica(op, testenv.Valkey, old)
+	op.check(op.Kill(syscall.SIGTERM, old))
+	op.prints("the fleet's copy is at least", "cut-over", "--dead", "--dry-run")
+
+	heir.Client(t).Do("REPLICAOF", "NO", "ONE")
+	op.fails(heir.Addr, "cut-over", "--dead", "--yes")
+	says(t, op.Servers[1], "role:slave", "INFO")
+}
+
+func TestAnOldSideThatCannotFollowRefusesReads(t *testing.T) {
+	t.Parallel()
+	op, old := newMovingFleet(t, testenv.Redis)
+	if !strings.Contains(op.ask(old, "INFO", "server"), "redis_version:7.0") {
+		t.Skip("SKIPPED: this Redis can follow the fleet")
+	}
+	replica := startOldReplica(op, testenv.Redis, old).Client(t)
+	op.prints("MASTERDOWN", "cut-over", "--yes")
+	says(t, old, "MASTERDOWN", "GET", "price")
+	testenv.Eventually(t, testenv.Patience, "its replica refuses reads", func() bool {
+		return strings.Contains(fmt.Sprint(replica.Do("GET", "price")), "MASTERDOWN")
+	})
+}
