@@ -312,8 +312,9 @@ partition-demo: build ## cut a primary off with its clients: async mode loses wr
 	@$(CHAOS) -demo $(ARGS)
 
 CROSSED = -seed $(SEED) -part '$(PART)' -only '$(ONLY)' -bin '$(or $(FOLDER),bin)' -from '$(FROM)' -valkey '$(VALKEY)' $(if $(LOGS),-dir '$(LOGS)/$@')
+MOVES = go run ./testenv/crossings/moves -part '$(PART)' -bin '$(or $(FOLDER),bin)' -old '$(VALKEY)' $(if $(LOGS),-dir '$(LOGS)/$@')
 
-.PHONY: breakages comparison crossings crossings-short last-release
+.PHONY: breakages comparison crossings crossings-short last-release move-breakages
 last-release: ## build the last release from the history into bin/last-release, for FROM=
 	.ci/last-release bin/last-release
 crossings: $(if $(FOLDER),,build) ## every pair of mode, feature, state, event and manner on real processes (SEED=1 ONLY=strict,crash FOLDER=<programs> FROM=<last release>); needs root
@@ -323,6 +324,9 @@ comparison: $(if $(FOLDER),,build) ## the same trials on ours, VALKEY=<folder> a
 breakages: $(if $(FOLDER),,build) ## break a fleet, ask its checks, kill the primary or a machine, and compare (TRIALS=200 SEED=1 ONLY=tls BREAK=link-cut LOSE=machine-1 ROUND=7); needs root
 	@go run ./testenv/crossings $(CROSSED) -breakages $(or $(TRIALS),200) -break '$(BREAK)' -lose '$(LOSE)' \
 		-round $(or $(ROUND),0) -parallel $(FLEETS_AT_ONCE) $(ARGS)
+	$(if $(BREAK)$(LOSE)$(ROUND)$(ONLY)$(ARGS),,@$(MOVES))
+move-breakages: $(if $(FOLDER),,build) ## only the last part of that: break a move from VALKEY=<folder>, and hold the dry run to the task (BREAK=in-tls); needs root
+	@$(MOVES) -break '$(BREAK)' $(ARGS)
 crossings-short: $(if $(FOLDER),,build) ## the fixed list of crossings that CI runs; needs root
 	@go run ./testenv/crossings -trials testenv/crossings/ci.txt -parallel 3 -bin '$(or $(FOLDER),bin)' \
 		$(if $(LOGS),-dir '$(LOGS)/crossings') $(ARGS)
