@@ -62,6 +62,8 @@ func TestARefusalIsFoundWithoutRunningTheCommand(t *testing.T) {
 	if v, err := n.Do("EXISTS", "k"); err != nil || v.Int != 0 {
 		t.Errorf("EXISTS answers %v, %v", v, err)
 	}
+	run(t, n, "CONFIG SET maxmemory 1")
+	must(t, Refuses(n, "SET", "k", "v")) // A refusal that depends on the server's state says nothing about rights.
 	run(t, n, "ACL SETUSER default -set")
 	if err := Refuses(n, "SET", "k", "v"); !strings.HasPrefix(remote.Refusal(err), "NOPERM") {
 		t.Error(err)

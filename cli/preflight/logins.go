@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"valkey/cli/client"
 	"valkey/cli/remote"
 )
 
@@ -71,14 +72,15 @@ func SharesLogin(n *remote.Node) bool {
 	return err != nil || user == cmp.Or(n.Target.User, "default")
 }
 
-// Refuses returns the error with which n would refuse a command, which it only queues. It returns nil if that cannot be
-// tried.
+// Refuses returns an error if n lacks a command or denies it to the task's user. It only queues the command, and returns
+// nil if it cannot.
 func Refuses(n *remote.Node, command ...string) error {
 	if n.Order("MULTI") != nil {
 		return nil //nolint:nilerr // Without a transaction, the command would run.
 	}
 	defer n.Close() // That discards the transaction.
-	if _, err := n.Exchange(command...); remote.Refusal(err) != "" {
+	_, err := n.Exchange(command...)
+	if refusal := remote.Refusal(err); client.Code("NOPERM").In(refusal) || client.UnknownCommand.In(refusal) {
 		return err
 	}
 	return nil

@@ -43,7 +43,7 @@ func SortVisitors(clients []sentinels.Row, sentinelIDs []string) Visitors {
 			host = "its Unix socket"
 		}
 		switch name := sentinelName.FindStringSubmatch(c["name"]); {
-		case strings.ContainsAny(c["flags"], "SM"):
+		case strings.ContainsAny(c["flags"], "SM"), host == "": // Without an address, it is already closed.
 		case name == nil:
 			v.Clients[host]++
 			c["host"] = host

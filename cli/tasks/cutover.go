@@ -105,7 +105,11 @@ func (t *cutOver) planHandOver(ctx context.Context) {
 	} else if err == nil {
 		t.ui.Checked("the old server connects to %s, which admits the replicas' login", t.successor.Target.Address())
 	}
-	p.require(err)
+	if !t.isSkipped(old.Target.Host) {
+		p.require(err)
+	} else if err != nil {
+		p.note("%v. --skip accepts that", err)
+	}
 	p.require(t.checkUnwatched())
 	p.require(remote.Each(t.own, preflight.CheckTakesData))
 	p.require(t.checkDisks(ctx))
@@ -151,8 +155,10 @@ func (t *cutOver) planRest() {
 }
 
 func (t *cutOver) prepareOld(ctx context.Context) error {
-	if _, err := t.old.checkReaches(t.successor); err != nil { // The comparison may have taken minutes.
-		return err
+	if !t.isSkipped(t.old.Target.Host) {
+		if _, err := t.old.checkReaches(t.successor); err != nil { // The comparison may have taken minutes.
+			return err
+		}
 	}
 	err := t.old.prepareToFollow(t.successor)
 	if remote.Refusal(err) == "" {

@@ -188,8 +188,10 @@ func (m *move) includeRehearsal(x *moveRehearsal, primary *remote.Node) {
 		}
 	}
 	if areFine {
-		m.ui.Checked("the fleet's servers and sentinels reach %s, and none of %s reports a failure",
-			primary.Target.Address(), report.Count(len(ports), "front port"))
+		m.ui.Checked("the fleet's servers and sentinels connect and log in to %s", primary.Target.Address())
+	}
+	if areFine && len(ports) > 0 {
+		m.ui.Checked("asked to connect there, %s reported no failure", report.Count(len(ports), "front port"))
 	}
 	if primary.Target.TLS && len(ports) > 0 {
 		m.plan.note("not tried: whether applications trust the certificate of %s, where a front port passes TLS "+

@@ -63,7 +63,7 @@ func TestAnOldSideThatCannotFollowRefusesReads(t *testing.T) {
 	t.Parallel()
 	op, old := newMovingFleet(t, testenv.Redis)
 	if !strings.Contains(op.ask(old, "INFO", "server"), "redis_version:7.0") {
-		t.Skip("SKIPPED: this Redis can follow the fleet")
+		t.Skip("SKIPPED: no real Redis 7.0 here")
 	}
 	replica := startOldReplica(op, testenv.Redis, old).Client(t)
 	op.prints("MASTERDOWN", "cut-over", "--yes")

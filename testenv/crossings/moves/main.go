@@ -34,7 +34,7 @@ func main() {
 	flag.StringVar(&o.old, "old", "", "folder of the old side's valkey-server or redis-server")
 	flag.StringVar(&o.only, "break", "", "the breakages to try, with commas between them; by default all")
 	flag.Var(&o.share, "part", part.Usage)
-	flag.IntVar(&o.parallel, "parallel", 3, "trials that run at once")
+	flag.IntVar(&o.parallel, "parallel", 2, "trials that run at once")
 	flag.BoolVar(&o.list, "list", false, "print the breakages, and run nothing")
 	os.Exit(lab.Main("the move's breakages", func(ctx context.Context) error { return run(ctx, o) }))
 }

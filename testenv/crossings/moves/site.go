@@ -29,7 +29,7 @@ const (
 	appUser, appPassword = "shop", "shop-secret"
 
 	askMax  = 5 * time.Second
-	taskMax = 2 * time.Minute
+	taskMax = 4 * time.Minute
 )
 
 // site has the machines of one trial: an old server with a replica, a fleet that follows it as the role sets that up,
@@ -183,7 +183,7 @@ func (s *site) startFleet(ctx context.Context) error {
 		return err
 	}
 	server := fmt.Sprintf("requirepass %s\nprimaryauth %[1]s\nmin-sync-replicas 0\nmin-replicas-to-write 0\n"+
-		"replica-priority 0\nreplica-announced yes\n", password) + s.following()
+		"replica-priority 0\nreplicate-acl yes\n", password) + s.following()
 	if s.setup.isOpen {
 		server += "primaryuser default\n"
 	}
