@@ -51,6 +51,13 @@ func (c categories) lookUp(command string) []string {
 	return c.of[command]
 }
 
+// isNewToOperators reports whether command is a subcommand for operators on the server to, and its parent is none on
+// the server from, which does not tell subcommands apart. That one then lacks it.
+func isNewToOperators(from, to categories, command string) bool {
+	return from.of[command] == nil && slices.Contains(to.of[command], "admin") &&
+		!slices.Contains(from.lookUp(command), "admin")
+}
+
 // judge reports whether rules permit command. If not, firstArguments has the rules that permit it in part, such as
 // +select|0.
 func (c categories) judge(rules []string, command string) (isPermitted bool, firstArguments []string) {
@@ -75,7 +82,7 @@ func (c categories) judge(rules []string, command string) (isPermitted bool, fir
 // the server from. Commands that one of the two lacks are left to the categories.
 func corrections(from, to categories, original, carried []string) (rules []string) {
 	for _, command := range slices.Sorted(maps.Keys(to.of)) {
-		if to.containers[command] || from.lookUp(command) == nil {
+		if to.containers[command] || from.lookUp(command) == nil || isNewToOperators(from, to, command) {
 			continue
 		}
 		was, firstArguments := from.judge(original, command)
