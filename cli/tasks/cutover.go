@@ -80,7 +80,6 @@ func (t *cutOver) planHandOver(ctx context.Context) {
 		rank := func(n *remote.Node) uint64 { return uint64(n.Info.Int("slave_priority") - 1) } // 0 comes last.
 		return cmp.Compare(rank(a), rank(b))
 	})
-	rehearsal := t.rehearse()
 	t.addComparison(old, t.successor)
 	t.addUsers(old, t.own)
 	p.add(t.prepareOld, "let the old server log in to the fleet")
@@ -98,7 +97,7 @@ func (t *cutOver) planHandOver(ctx context.Context) {
 			preflight.Product(old))
 		t.planFrozen()
 	}
-	t.includeRehearsal(rehearsal, t.successor)
+	t.includeRehearsal(t.rehearse(), t.successor) // Any earlier, its connections would count as clients.
 	untried, err := t.old.checkCouldFollow(t.successor)
 	if untried != nil {
 		p.note("not tried: whether the old server can follow the fleet. If not, writers wait 5 s in vain: %v", untried)

@@ -19,8 +19,8 @@ type goBack struct {
 	*move
 	// formerMinSync is the min-sync-replicas that the task has switched off, or "".
 	formerMinSync string
-	// formerAddress has the old server's own values of the directives that announce has changed.
-	formerAddress map[string]string
+	// formerSettings has the old server's own values of the directives that the task has changed.
+	formerSettings map[string]string
 }
 
 func planGoBack(ctx context.Context, r *runner, _ []string) (*plan, error) {
@@ -28,7 +28,7 @@ func planGoBack(ctx context.Context, r *runner, _ []string) (*plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	t, p := &goBack{move: m, formerAddress: map[string]string{}}, m.plan
+	t, p := &goBack{move: m, formerSettings: map[string]string{}}, m.plan
 	p.title = fmt.Sprintf("Take %s back to %s", m.fleet.name, m.old.Target.Address())
 	p.abort = t.abort
 	p.result = func() string {
@@ -41,7 +41,7 @@ func planGoBack(ctx context.Context, r *runner, _ []string) (*plan, error) {
 		return nil, err
 	}
 	p.addRecovery(func(ctx context.Context) error {
-		t.restoreAddress()
+		t.restoreSettings()
 		if err := errors.Join(t.setPriority("0"), t.setOnEach("min-sync-replicas", "0"),
 			t.setOnEach("replica-announced", "no")); err != nil {
 			return err
@@ -84,13 +84,13 @@ func (t *goBack) planHandOver(ctx context.Context) error {
 	}
 	p.require(t.checkUnwatched())
 	p.require(preflight.CheckPermitsSync(old, primary))
-	t.planLink(ctx)
-	t.planAddress()
+	t.planTarget()
 	t.examineFleetClients()
 	if !preflight.SharesLogin(primary) { // The replicas' user is among those that are copied.
 		rehearsal.gaps = slices.DeleteFunc(rehearsal.gaps, func(g moveGap) bool { return g.isLogin })
 	}
 	t.includeRehearsal(rehearsal, old)
+	t.planLink(ctx)
 	return nil
 }
 
@@ -110,15 +110,27 @@ func (t *goBack) planLink(ctx context.Context) {
 		if err := primary.Refresh(); err != nil {
 			return err
 		}
-		if err := t.fleet.checkReplica(old.Node); errors.Is(err, errUnlinked) {
+		switch err := t.fleet.checkReplica(old.Node); {
+		case errors.Is(err, errUnlinked):
 			return err
+		case err == nil && !t.hearsOld():
+			return errUnlinked
 		}
 		return nil // The first step waits for one that is in a full sync, or behind.
 	})
 	if errors.Is(err, errUnlinked) {
-		t.plan.require(fmt.Errorf("%s gets nothing from %s, although it is set to follow: see its log, and open the "+
+		t.plan.require(fmt.Errorf("%s is set to follow %s, and their link does not work: see its log, and open the "+
 			"firewall or correct the certificates", old.Node, primary))
 	}
+}
+
+// hearsOld reports whether the primary has a recent acknowledgement from a replica that is not the fleet's. A firewall
+// may drop those and still let the stream through.
+func (t *goBack) hearsOld() bool {
+	const lagSecondsMax = 2
+	return slices.ContainsFunc(t.dir.withoutAbsent(t.fleet.primary.Followers()), func(row sentinels.Row) bool {
+		return !slices.Contains(t.own, t.dir.server(row)) && row.Int("lag") <= lagSecondsMax
+	})
 }
 
 // addReplicasUsers adds the step that copies the users to the old server's replicas, which its sentinels may promote.
@@ -186,7 +198,7 @@ func (t *goBack) link(ctx context.Context) error {
 	}); err != nil {
 		return err
 	}
-	if err := t.announce(ctx); err != nil {
+	if err := t.makeTarget(ctx); err != nil {
 		return err
 	}
 	return preflight.CheckTakesData(t.old.Node)
@@ -201,7 +213,7 @@ func (t *goBack) switchOff(ctx context.Context) error {
 
 func (t *goBack) abort() string {
 	followsOld, err := t.outcome()
-	t.restoreAddress()
+	t.restoreSettings()
 	switch {
 	case err != nil:
 		return outcomeUnknown

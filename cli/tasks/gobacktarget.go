@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"slices"
 	"strconv"
+	"strings"
 
 	"valkey/cli/preflight"
 	"valkey/cli/remote"
@@ -15,7 +17,7 @@ import (
 
 // A primary hands over only to an address that a replica has announced, and then connects there. Behind a published
 // port or NAT, the old server announces another address than the one that the fleet reaches it at. So it announces
-// the fleet's for the time of the task.
+// the fleet's for the time of the task. For that time it also gets a priority, without which no sentinel promotes it.
 
 // isListedBy reports whether the last INFO of primary has the server online at the address that the fleet uses.
 func (o oldServer) isListedBy(primary *remote.Node) bool {
@@ -25,8 +27,12 @@ func (o oldServer) isListedBy(primary *remote.Node) bool {
 	})
 }
 
-// planAddress says if the old server will have to announce another address, and requires that it can.
-func (t *goBack) planAddress() {
+// planTarget says if the old server will need a priority or another address, and requires that it takes those.
+func (t *goBack) planTarget() {
+	if t.old.Info["slave_priority"] == "0" {
+		t.plan.note("the old server has replica-priority 0, and will have %s until the hand-over", usualPriority)
+		t.plan.require(preflight.Refuses(t.old.Node, "CONFIG", "SET", "replica-priority", usualPriority))
+	}
 	if !isLinked(t.old.Node) || t.old.isListedBy(t.fleet.primary) {
 		return
 	}
@@ -40,6 +46,26 @@ func (t *goBack) planAddress() {
 	t.plan.note("the old server announces another address than %s, and will announce that one until the hand-over", address)
 }
 
+// makeTarget lets the sentinels and the primary hand over to the linked old server.
+func (t *goBack) makeTarget(ctx context.Context) error {
+	if t.old.Info["slave_priority"] == "0" {
+		if err := t.setForTask("replica-priority", usualPriority); err != nil {
+			return err
+		}
+	}
+	return t.announce(ctx)
+}
+
+// setForTask changes a directive of the old server until restoreSettings.
+func (t *goBack) setForTask(name, value string) error {
+	was, _, err := t.old.Directive(name)
+	if err != nil {
+		return err
+	}
+	t.formerSettings[name] = was
+	return t.old.Order("CONFIG", "SET", name, value)
+}
+
 // announce has the linked old server connect again, and announce the address that the fleet uses.
 func (t *goBack) announce(ctx context.Context) error {
 	old, primary := t.old, t.fleet.primary
@@ -49,17 +75,9 @@ func (t *goBack) announce(ctx context.Context) error {
 	if err := old.prepareToFollow(primary); err != nil { // Its link may have outlived its password.
 		return err
 	}
-	for name, value := range map[string]string{
-		"replica-announce-ip": old.Target.Host, "replica-announce-port": strconv.Itoa(old.Target.Port),
-	} {
-		was, _, err := old.Directive(name)
-		if err == nil {
-			err = old.Order("CONFIG", "SET", name, value)
-		}
-		if err != nil {
-			return err
-		}
-		t.formerAddress[name] = was
+	if err := errors.Join(t.setForTask("replica-announce-ip", old.Target.Host),
+		t.setForTask("replica-announce-port", strconv.Itoa(old.Target.Port))); err != nil {
+		return err
 	}
 	if err := old.Order("CLIENT", "KILL", "TYPE", "master"); err != nil {
 		return err
@@ -75,17 +93,18 @@ func (t *goBack) announce(ctx context.Context) error {
 	})
 }
 
-// restoreAddress undoes announce, since the old side's own servers and sentinels may need the former address.
-func (t *goBack) restoreAddress() {
+// restoreSettings undoes setForTask, since the old side's own servers and sentinels may need the former values.
+func (t *goBack) restoreSettings() {
 	var failures []error
-	for name, was := range t.formerAddress {
+	for name, was := range t.formerSettings {
 		failures = append(failures, t.old.Order("CONFIG", "SET", name, was))
 	}
-	if len(t.formerAddress) > 0 && t.old.Info["config_file"] != "" {
+	if len(t.formerSettings) > 0 && t.old.Info["config_file"] != "" {
 		failures = append(failures, t.old.Order("CONFIG", "REWRITE"))
 	}
 	if err := errors.Join(failures...); err != nil {
-		t.ui.Say("Note: the old server may keep a replica-announce-ip and replica-announce-port of this task: %v", err)
+		t.ui.Say("Note: the old server may keep this task's %s: %v",
+			strings.Join(slices.Sorted(maps.Keys(t.formerSettings)), ", "), err)
 	}
-	clear(t.formerAddress)
+	clear(t.formerSettings)
 }
