@@ -30,6 +30,8 @@ const (
 // uncoded.
 const (
 	BadSyntax         Code = "bad-syntax"
+	MigrateRefused    Code = "migrate-refused"
+	MigrateUnanswered Code = "migrate-unanswered"
 	NoACLFile         Code = "no-acl-file"
 	NoSuchDatabase    Code = "no-such-database"
 	NoSuchPrimary     Code = "no-such-primary"
@@ -55,6 +57,8 @@ var uncoded = map[Code][]string{
 	UnknownCommand:    {"ERR unknown command"},
 	UnknownNode:       {"ERR Unknown node"},
 	UnknownSubcommand: {"ERR unknown subcommand", "ERR Unknown subcommand"},
+	MigrateRefused:    {"Target instance replied with error"},
+	MigrateUnanswered: {"error or timeout reading"},
 	VotesChanging:     {"Replace no Sentinel yet"}, // The wording of release 0.2.0.
 }
 

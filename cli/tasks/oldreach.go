@@ -60,11 +60,11 @@ func (o oldServer) checkReaches(replica *remote.Node) (untried, err error) {
 		usesTLS, reason = false, fmt.Errorf("its TLS handshake: %w", untried)
 		reply, untried = o.migrateTo(replica, false)
 	}
-	isAnswered := strings.Contains(reply, "Target instance replied") || reply == "OK"
+	isAnswered := client.MigrateRefused.In(reply) || reply == "OK"
 	switch {
 	case untried != nil:
 		return untried, nil
-	case isAnswered, reason != nil && strings.Contains(reply, "reading"):
+	case isAnswered, reason != nil && client.MigrateUnanswered.In(reply):
 		return reason, nil
 	case !client.Code("IOERR").In(reply):
 		return fmt.Errorf("%s answers MIGRATE with %s", o.Node, reply), nil

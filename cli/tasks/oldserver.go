@@ -73,7 +73,7 @@ func (o oldServer) release() error {
 // detach makes the server a replica of nothing, so that it keeps its data and refuses writes.
 func (o oldServer) detach() error { return o.Order("REPLICAOF", "127.0.0.1", "0") }
 
-// refuseReads has a detached server and its replicas answer MASTERDOWN, since their data is frozen. The replicas' links
+// refuseReads has a detached server and its replicas refuse reads, since their data is frozen. The replicas' links
 // are closed, which would otherwise count as up for a minute.
 func (o oldServer) refuseReads(replicas oldReplicas) error {
 	failures := slices.Clone(replicas.failures)

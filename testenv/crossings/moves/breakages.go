@@ -20,6 +20,8 @@ type breakage struct {
 	isHarmless bool
 	// isSeenByCheck says that check has to name what the dry run refuses.
 	isSeenByCheck bool
+	// stopsFailovers says that check fails after the cut-over too. A gap of the way back alone is only a warning.
+	stopsFailovers bool
 	// after, unless nil, examines the site after a task that has worked.
 	after func(*site) error
 }
@@ -116,8 +118,14 @@ func beforeGoBack() []breakage {
 		{name: "back-fleet-to-old", strike: firewall(fleet, oldServer), isSeenByCheck: true},
 		{name: "back-one-to-old", strike: firewall(lastServer, oldServer), isSeenByCheck: true},
 		{name: "back-old-to-fleet", strike: func(s *site) error { return lab.DropCalls(oldServer(s), s.fleet, serverPort) }},
-		{name: "back-fleet-certificate", setup: withTLS, strike: strangeFleetCertificate, isSeenByCheck: true},
-		{name: "back-primaryauth", strike: onEach(fleet, "CONFIG", "SET", "primaryauth", "wrong"), isSeenByCheck: true},
+		{
+			name: "back-fleet-certificate", setup: withTLS, strike: strangeFleetCertificate, isSeenByCheck: true,
+			stopsFailovers: true,
+		},
+		{
+			name: "back-primaryauth", strike: onEach(fleet, "CONFIG", "SET", "primaryauth", "wrong"), isSeenByCheck: true,
+			stopsFailovers: true,
+		},
 		{name: "back-no-psync", strike: onEach(oldServer, "ACL", "SETUSER", "default", "-psync")},
 		{name: "back-no-setuser", strike: onEach(oldServer, "ACL", "SETUSER", "default", "-acl|setuser")},
 		{name: "back-user-with-role", strike: func(s *site) error {

@@ -130,7 +130,7 @@ func (t *trial) compareCheck(ctx context.Context, isRefused bool) error {
 	switch isNamed := strings.Contains(said, b.task+" would "); {
 	case b.isHarmless && (err != nil || isNamed), isRefused && !isNamed:
 		return fmt.Errorf("check disagrees with the dry run:\n%s", said)
-	case isRefused && (err != nil) != (b.task == cutOver):
+	case isRefused && (err != nil) != (b.task == cutOver || b.stopsFailovers):
 		return fmt.Errorf("check has the wrong exit status:\n%s", said)
 	}
 	return nil
