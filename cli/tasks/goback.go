@@ -35,15 +35,21 @@ func planGoBack(ctx context.Context, r *runner, _ []string) (*plan, error) {
 		return fmt.Sprintf("The primary is %s again, and the fleet follows it. If it had sentinels, start them now.",
 			m.old.Target.Address())
 	}
+	rehearsal := t.rehearse()
 	if sentinels.FollowsOld(m.fleet.record) {
 		p.note("the old server is the primary already")
-	} else if err := t.planHandOver(ctx); err != nil {
+	} else if err := t.planHandOver(ctx, rehearsal); err != nil {
 		return nil, err
+	}
+	announced := "no"
+	if rehearsal.hasOlderSentinel { // It would not list those servers, and so no cut-over would find them.
+		announced = "yes"
+		p.note("the old sentinels may send readers to the fleet's servers. Upgrade the fleet's sentinels, and run this again")
 	}
 	p.addRecovery(func(ctx context.Context) error {
 		t.restoreSettings()
 		if err := errors.Join(t.setPriority("0"), t.setOnEach("min-sync-replicas", "0"),
-			t.setOnEach("replica-announced", "no")); err != nil {
+			t.setOnEach("replica-announced", announced)); err != nil {
 			return err
 		}
 		return t.wait.settle(ctx, p.healthy)
@@ -51,12 +57,11 @@ func planGoBack(ctx context.Context, r *runner, _ []string) (*plan, error) {
 	return p, nil
 }
 
-func (t *goBack) planHandOver(ctx context.Context) error {
+func (t *goBack) planHandOver(ctx context.Context, rehearsal *moveRehearsal) error {
 	p, primary, old := t.plan, t.fleet.primary, t.old.Node
 	if err := t.checkOld(); err != nil {
 		return fmt.Errorf("the old server cannot take the data: %w", err)
 	}
-	rehearsal := t.rehearse()
 	p.add(t.link, "have the old server follow %s", primary.Target.Address())
 	t.addComparison(primary, old)
 	t.addUsers(primary, []*remote.Node{old})

@@ -86,6 +86,8 @@ type moveRehearsal struct {
 	untried string
 	// oldServers has the old side's servers that any sentinel knows, other than the primary.
 	oldServers []sentinels.Row
+	// hasOlderSentinel is set if one that answers is of a release that rehearses no move.
+	hasOlderSentinel bool
 }
 
 // moveGap is a connection that has failed.
@@ -112,6 +114,9 @@ func (m *move) rehearseOnce() *moveRehearsal {
 	replies, _ := askToRehearse(asked, m.fleet.name) // The health check names a sentinel that does not answer.
 	isRehearsed := false
 	for i, rows := range replies {
+		if len(rows) > 0 && !slices.ContainsFunc(rows, func(row sentinels.Row) bool { return row["check"] == "move" }) {
+			x.hasOlderSentinel = true
+		}
 		for _, row := range rows {
 			x.add(asked[i], row)
 			if row["check"] == "move" && !isRehearsed {

@@ -48,7 +48,8 @@ func newInquiry(s *observe.Server, targets []*observe.Server, into *result) *inq
 	q := &inquiry{server: s, result: into, connectedAt: s.UpSince(), endsAt: f.Now + inquiryMax}
 	var addresses []string
 	for _, t := range targets {
-		if t != s && s.Profile.Rehearses && !s.Hidden {
+		// An old server gets the fleet's login from the cut-over, which then raises the priorities.
+		if t != s && s.Profile.Rehearses && !s.Hidden && (!s.IsOld() || t.Priority != 0) {
 			q.targets = append(q.targets, t.RunID)
 			addresses = append(addresses, t.AddressFor(s).String())
 		}

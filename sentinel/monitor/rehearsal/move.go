@@ -31,8 +31,11 @@ func IsDestination(s *observe.Server) bool {
 	return s.IsOrigin() && s.Role == observe.RoleReplica && s.Upstream.Port != 0
 }
 
-// IsOfMove reports whether g was met on the way to the destination of a move.
-func (g Gap) IsOfMove() bool { return g.Found() && IsDestination(g.To) }
+// IsOfMove reports whether g was met on the way to the destination of a move. The old server's own links
+// do not count, since the task sets them up.
+func (g Gap) IsOfMove() bool {
+	return g.Found() && IsDestination(g.To) && (g.From == nil || !g.From.IsOld())
+}
 
 // Cause returns the code of the warning that g would be outside a move.
 func (g Gap) Cause() string { return g.cause().Code }
