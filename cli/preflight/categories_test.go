@@ -19,7 +19,9 @@ func categoriesOf(table map[string]string) categories {
 
 func TestAUserKeepsItsCommands(t *testing.T) {
 	t.Parallel()
-	older := categoriesOf(map[string]string{"keyspace": "select del script", "admin": "client", "connection": "ping client"})
+	older := categoriesOf(map[string]string{
+		"keyspace": "select del script", "admin": "client", "connection": "ping client",
+	})
 	newer := categoriesOf(map[string]string{
 		"keyspace": "del copy", "admin": "client|kill script|cached", "slow": "client",
 		"connection": "ping select client|kill client|id",

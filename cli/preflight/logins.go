@@ -72,8 +72,8 @@ func SharesLogin(n *remote.Node) bool {
 	return err != nil || user == cmp.Or(n.Target.User, "default")
 }
 
-// Refuses returns an error if n lacks a command or denies it to the task's user. It only queues the command, and returns
-// nil if it cannot.
+// Refuses returns an error if n lacks a command or denies it to the task's user. It only queues the command, and
+// returns nil if it cannot.
 func Refuses(n *remote.Node, command ...string) error {
 	if n.Order("MULTI") != nil {
 		return nil //nolint:nilerr // Without a transaction, the command would run.

@@ -14,7 +14,9 @@ import (
 
 // asCutOver rewrites one sentinel's findings about a fleet that follows: it drops those about a failover.
 func asCutOver(rows []sentinels.Row) []sentinels.Row {
-	return slices.DeleteFunc(rows, func(row sentinels.Row) bool { return row["check"] == "lead" || row["check"] == "loss" })
+	return slices.DeleteFunc(rows, func(row sentinels.Row) bool {
+		return row["check"] == "lead" || row["check"] == "loss"
+	})
 }
 
 // tryOldServer replaces the findings that a stock server leaves untried, about its links to the fleet's servers. It
@@ -105,7 +107,9 @@ func (x *rehearsed) targets(d *directory) (all []*remote.Node) {
 func (x *rehearsed) addMoveGap(problem, remedy string) {
 	if x.follows {
 		x.addGap(&gap{problem: problem, remedy: remedy, code: string(client.MoveRehearsal)})
-	} else if text := problem + "; " + remedy + " [" + string(client.MoveRehearsal) + "]"; !slices.Contains(x.warnings, text) {
+		return
+	}
+	if text := problem + "; " + remedy + " [" + string(client.MoveRehearsal) + "]"; !slices.Contains(x.warnings, text) {
 		x.warnings = append(x.warnings, text)
 	}
 }

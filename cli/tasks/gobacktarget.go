@@ -43,7 +43,7 @@ func (t *goBack) planTarget() {
 			"replica-announce-port: %w", address, err))
 		return
 	}
-	t.plan.note("the old server announces another address than %s, and will announce that one until the hand-over", address)
+	t.plan.note("the old server announces another address than %s, and will announce that until the hand-over", address)
 }
 
 // makeTarget lets the sentinels and the primary hand over to the linked old server.

@@ -46,7 +46,8 @@ func TestBothWaysOfAMoveAreRehearsed(t *testing.T) {
 			"go-back would fail or strand an application: " + serverA + " cannot follow " + serverC, serverC,
 		},
 		"a wall before the old server": {moved, script{"visit " + serverC: "i/o timeout"}, "go-back would fail", serverC},
-		"no way back":                  {moved, script{serverC: "\r\nmaster_port:0", link(serverA, serverC): dropped}, "", ""},
+
+		"no way back": {moved, script{serverC: "\r\nmaster_port:0", link(serverA, serverC): dropped}, "", ""},
 	} {
 		e := movingWith(t, c.from, c.answers)
 		warnings := e.field("warnings")

@@ -115,9 +115,11 @@ func (t *trial) compare(ctx context.Context) (outcome string, err error) {
 	case unmoved != nil:
 		return "", fmt.Errorf("the task has passed, and the primary has not moved: %w", unmoved)
 	case b.after != nil:
-		err = b.after(t.site)
+		if err := b.after(t.site); err != nil {
+			return "", fmt.Errorf("after the task: %w", err)
+		}
 	}
-	return "the dry run passes, and so does the task", err
+	return "the dry run passes, and so does the task", nil
 }
 
 // compareCheck requires that check has seen what the dry run has, if that is a matter of connections.
