@@ -126,6 +126,9 @@ func (s *Server) requestTakeover(cl *session.Client, y engine.Sync) (waits bool,
 
 func (s *Server) takeOver(cl *session.Client, y engine.Sync) {
 	s.promote()
+	if cl.Replica == nil || !cl.Replica.TakesReceipts {
+		s.sessions.SucceedOld()
+	}
 	s.engine.GraceReplicas()
 	s.strict.Release(y.Ended)
 	s.log.Info().Str("client", s.engine.Front.ClientForLog(cl)).Msg("Now a primary, by FAILOVER")

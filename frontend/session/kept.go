@@ -82,6 +82,9 @@ type Residue struct {
 	Caching  bool   `json:"caching,omitempty"`
 	// Aborted is true if a command was refused inside MULTI, so that EXEC must fail (Transaction.Dirty).
 	Aborted bool `json:"aborted,omitempty"`
+	// IsAdapted says that the session comes from the old server of a move, which has handed over with all its writes.
+	// Its front port knows no position in the stream.
+	IsAdapted bool `json:"adapted,omitempty"`
 	// Dependence is zero unless the session needs local messages to recover from a crash.
 	Dependence Dependence `json:"dependence,omitzero"`
 

@@ -11,10 +11,6 @@ import (
 	"valkey/protocol/keep"
 )
 
-// Kept sessions get random client ids from idMin up to idEnd, so that each can keep its id on another server. The range
-// lies above a server's sequential ids, and within the integers that JavaScript represents exactly.
-const idMin, idEnd = 1 << 44, 1 << 53
-
 // Concerns reports whether Take must see cl's next request: cl is a session from a front port, or this is its first
 // request.
 func Concerns(cl *session.Client) bool { return cl.Kept != nil || cl.BytesIn == 0 }
@@ -34,6 +30,9 @@ func (k *Keeper) Take(conns *shell.Conns, cmd *netloop.Command, cl *session.Clie
 		return string(cmd.Args[0]) == keep.Command && k.greet(conn, cl, cmd.Args[1:])
 	}
 	a, _ := kept.Arrival.(*arrival)
+	if a != nil && a.isOptional {
+		kept.Failed = false
+	}
 	switch {
 	case a == nil || a.isParked:
 		refuse(conn, cl, keep.ErrState)
@@ -43,6 +42,7 @@ func (k *Keeper) Take(conns *shell.Conns, cmd *netloop.Command, cl *session.Clie
 		refuse(conn, cl, keep.ErrCommand)
 	case string(cmd.Args[0]) != keep.Command:
 		k.extendJournal(cl)
+		a.isOptional = cl.Multi == nil && isOptional(cmd.Args)
 		return k.isNeedlessHello(cmd.Args)
 	default:
 		conns.Discard(conn, cl)
@@ -67,6 +67,12 @@ func (k *Keeper) endState(a *arrival, args [][]byte) error {
 		return k.resume(a, r.residue)
 	}
 	return keep.ErrState
+}
+
+// isOptional reports whether a session can do without this request of its state. A front port puts scripts there for
+// the clients of an old server, whose users may be allowed EVAL and not SCRIPT.
+func isOptional(argv [][]byte) bool {
+	return len(argv) == 3 && string(argv[0]) == "SCRIPT" && string(argv[1]) == "LOAD"
 }
 
 // isNeedlessHello reports whether argv is a HELLO that sets nothing, and this server has renamed or disabled HELLO.
@@ -104,7 +110,7 @@ func (k *Keeper) resume(a *arrival, residue []byte) error {
 	var r session.Residue
 	err := json.Unmarshal(residue, &r)
 	r.ID = cmp.Or(r.ID, r.Dependence.ID)
-	if err != nil || r.ID < idMin || r.ID >= idEnd || r.Reply > session.ReplySkip {
+	if err != nil || r.ID < keep.IDMin || r.ID >= keep.IDEnd || r.Reply > session.ReplySkip {
 		return keep.ErrState
 	}
 	if err := k.admit(a, &r); err != nil {
@@ -139,7 +145,7 @@ func (k *Keeper) admit(a *arrival, r *session.Residue) error {
 	e, isProven := k.engine, a.recovery != nil && a.recovery.isProven
 	before, end := e.History.Second()
 	// This server took over at exactly the offset at which the session left.
-	seamless := r.History == before && r.Offset == end-1
+	seamless := r.History == before && r.Offset == end-1 || r.IsAdapted && k.succeedsOld
 	// A session without receipts returns only if it was idle. Its old connection shows that nobody has closed it.
 	old := e.Front.Clients.ByID(r.ID)
 	isStillOpen := r.History == "" && hasSecret(old, r.Secret)
@@ -169,7 +175,8 @@ func (k *Keeper) restore(cl *session.Client, r *session.Residue) {
 	if r.Wrote {
 		cl.WriteOffset = e.History.Offset()
 	}
-	kept.Unsure = r.Unsure || r.Wrote && !e.History.Includes(r.History, r.Offset) && e.Config.MinSyncReplicas == 0
+	hasWrites := r.IsAdapted || e.History.Includes(r.History, r.Offset) || e.Config.MinSyncReplicas > 0
+	kept.Unsure = r.Unsure || r.Wrote && !hasWrites
 	if r.WaitMs > 0 {
 		kept.DeadlineMs = e.Now().AddMs(r.WaitMs)
 	}

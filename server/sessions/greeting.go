@@ -21,6 +21,8 @@ type arrival struct {
 	recovery *recovery
 	// isParked is true while the greeting, the front port's first request, has not been answered.
 	isParked bool
+	// isOptional is true if the last request of the state may fail.
+	isOptional bool
 }
 
 // parkedLookMs is how often the front ports' waiting first requests (greetings) are checked. They are also checked
@@ -107,7 +109,7 @@ func (a *arrival) Continue() {
 	case a.isNew && !k.seat(cl, a.conn.Loop().EmptyLinks()):
 		refuse(a.conn, cl, k.countRejection(cl))
 	case a.isNew:
-		for !k.engine.Front.Clients.Renumber(cl, idMin+rand.Uint64N(idEnd-idMin)) {
+		for !k.engine.Front.Clients.Renumber(cl, keep.IDMin+rand.Uint64N(keep.IDEnd-keep.IDMin)) {
 			continue
 		}
 		k.accept(a.conn, cl)

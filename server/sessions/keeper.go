@@ -42,6 +42,8 @@ type Keeper struct {
 
 	// expected is true if this replica's primary has announced a failover, in which its sessions may move to this server.
 	expected bool
+	// succeedsOld is true if this primary has taken over from a Redis or Valkey, by its FAILOVER.
+	succeedsOld bool
 	// journalEndMs is when a new primary drops its journal of Pub/Sub messages; see journalMs.
 	journalEndMs clock.Instant
 
@@ -93,12 +95,22 @@ func (k *Keeper) Expect(scripts [][]byte) {
 // until it was replaced.
 func (k *Keeper) Promoted(slowRequest keep.SlowRequest) {
 	if k.expected {
-		k.engine.Front.PubSub.Journal, k.journalEndMs = new(session.Journal), k.engine.Now()+journalMs
+		k.beginJournal()
 	}
-	k.expected = false
+	k.expected, k.succeedsOld = false, false
 	k.Protector.noteSlowCall(slowRequest.Call)
 	k.Protector.promoted()
 	k.Protector.noteSlowRequest(slowRequest)
+}
+
+// SucceedOld follows Promoted if a Redis or Valkey has handed over. That announces no sessions, but may have some.
+func (k *Keeper) SucceedOld() {
+	k.succeedsOld = true
+	k.beginJournal()
+}
+
+func (k *Keeper) beginJournal() {
+	k.engine.Front.PubSub.Journal, k.journalEndMs = new(session.Journal), k.engine.Now()+journalMs
 }
 
 // extendJournal keeps the journal for an arriving session whose subscriptions take many requests.

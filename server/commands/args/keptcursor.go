@@ -6,6 +6,7 @@ import (
 
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
+	"valkey/protocol/keep"
 )
 
 // A kept session (one that a front port carries across a failover) may bring a cursor from another server, whose hash
@@ -24,7 +25,6 @@ import (
 const (
 	positionBits = 19
 	positionMask = 1<<positionBits - 1
-	keptMark     = 1 << 30
 )
 
 // cursorTag returns the bits that tie a SCAN cursor to this primary, if c comes from a session that a front port
@@ -37,7 +37,7 @@ func cursorTag(c *session.Call) uint64 {
 	if cl.Kept == nil {
 		return 0
 	}
-	return keptMark | c.Front.Generation()<<positionBits
+	return keep.CursorMark | c.Front.Generation()<<positionBits
 }
 
 // replyKept is Reply for a session that a front port carries across failovers. Its cursors are tagged, so that a scan

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"valkey/frontend/resp"
+	"valkey/protocol/keep"
 )
 
 // table models a hash table with one element in each bucket. Its value is the depth: the table has 2^depth buckets.
@@ -33,7 +34,7 @@ func (depth table) page(t *testing.T, tag, cursor uint64, count int64) (first, l
 	return first, last, next
 }
 
-const highestTag = keptMark | (keptMark-1)&^positionMask
+const highestTag = keep.CursorMark | (keep.CursorMark-1)&^positionMask
 
 func TestKeptScanVisitsEachBucketOnceWithSmallCursors(t *testing.T) {
 	for _, depth := range []table{1, 8, positionBits, positionBits + 2} {
@@ -56,13 +57,13 @@ func TestKeptScanVisitsEachBucketOnceWithSmallCursors(t *testing.T) {
 
 func TestKeptScanStartsOverWithAForeignCursor(t *testing.T) {
 	const depth table = 24
-	_, _, own := depth.page(t, keptMark, 0, 100)
+	_, _, own := depth.page(t, keep.CursorMark, 0, 100)
 	_, _, other := depth.page(t, highestTag, 0, 100)
 	_, _, plain := depth.page(t, 0, 0, 96)
 	for what, cursor := range map[string]uint64{
 		"another generation": other, "no tag": plain, "release 0.5.0": 1<<32 | own,
 	} {
-		if first, _, _ := depth.page(t, keptMark, cursor, 1); first != 0 {
+		if first, _, _ := depth.page(t, keep.CursorMark, cursor, 1); first != 0 {
 			t.Errorf("%s: the scan goes on at bucket %d", what, first)
 		}
 	}
