@@ -165,7 +165,8 @@ var rooms = []room{
 	layer(monitorStages, "sentinel/monitor/failover", 2),
 	{path: "sentinel/monitor", floor: 2, may: monitorStages, pure: true},
 	{path: "sentinel/link", floor: 3, may: []string{"frontend/resp", "internal/names", "internal/sockets"}},
-	{path: "frontport/core", floor: 2, may: []string{"frontend/resp"}, pure: true},
+	{path: "frontport/core/adapter", floor: 2, may: []string{"frontend/resp"}, pure: true},
+	{path: "frontport/core", floor: 2, may: []string{"frontend/resp", "frontport/core/adapter"}, pure: true},
 	{path: "frontport/core/discovery", floor: 2, may: []string{"protocol/checkin"}, pure: true},
 	{path: "frontport/core/paths", floor: 3, may: []string{"frontport/core", "protocol/checkin"}, pure: true},
 	{path: "protocol/checkin", floor: 1, may: []string{}, pure: true},
@@ -173,6 +174,7 @@ var rooms = []room{
 	{path: "frontport", floor: 6, may: []string{
 		"protocol/checkin", "internal/vfs", "frontport/core/discovery", "frontport/core/paths", "frontend/certs",
 		"frontport/core", "sentinel/link", "frontend/resp", "frontend/web", "internal/names", "internal/sockets",
+		"frontport/core/adapter",
 	}},
 	{path: "frontport/reload", floor: 7, may: []string{"frontport"}},
 	{path: "sentinel/admission", floor: 3, may: []string{"sentinel/monitor"}, pure: true},

@@ -1,0 +1,12 @@
+package adapter
+
+// The errors of an old server, as they are on the wire.
+const (
+	// unblocked begins the answer to a blocked command of a server that steps down.
+	unblocked = "-UNBLOCKED force unblock"
+	// redirected replaces it, and readOnly, for a client that has asked for redirections.
+	redirected = "-REDIRECT "
+	readOnly   = "READONLY You can't write"
+	// execAborted answers EXEC after the server has refused a command of the transaction.
+	execAborted = "-EXECABORT Transaction discarded because of previous errors.\r\n"
+)
