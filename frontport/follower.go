@@ -37,6 +37,10 @@ type route struct {
 	isRelayed atomic.Bool
 	// refusedLinkAt is when the primary last refused a multiplexed connection as unsupported, or nil if it never has.
 	refusedLinkAt atomic.Pointer[time.Time]
+	// isAdapted is set once it has done so during a move. The front port then keeps the sessions by itself.
+	isAdapted atomic.Bool
+	// isHeld is set while the sentinels prepare the hand-over of such a primary.
+	isHeld atomic.Bool
 }
 
 // Sequence numbers of the commands sent to a sentinel: the login, the queries of one round, and a check-in. While a
@@ -87,6 +91,9 @@ type dialogue struct {
 	refusal string
 	// offered is the roster of the current round.
 	offered checkin.Roster
+	// held is the primary for which the sentinel has announced a hold, or "". heldAt is when it first has.
+	held   string
+	heldAt time.Time
 }
 
 // follower keeps the route (the current primary's address) up to date by asking every sentinel, whenever a check-in
@@ -148,6 +155,7 @@ func (f *follower) run(ctx context.Context) {
 	ticks := time.NewTicker(askPeriod)
 	defer ticks.Stop()
 	for f.tend(); ; f.publish(ctx) {
+		f.publishHold()
 		select {
 		case <-ctx.Done():
 			return
@@ -401,6 +409,7 @@ func (f *follower) conclude(s *source, address string) {
 		f.note(s, "names no address")
 	case address == s.before:
 		s.roster, s.isPolled = s.offered, s.offered.Stamp == ""
+		s.noteHold(address)
 		if f.tracker.Hear(s.Address, discovery.Answer{Primary: address, Epoch: s.epoch, Roster: s.roster}, f.port.now()) {
 			f.logAnswer(s.Address, address)
 		}

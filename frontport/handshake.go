@@ -68,6 +68,9 @@ func (d *dispatcher) dialLink(
 			return nil
 		}
 		if err = core.RefusalOf(answer); errors.Is(err, core.ErrNoSessions) {
+			if d.port.follower.isMoving.Load() {
+				r.isAdapted.Store(true)
+			}
 			r.refusedLinkAt.Store(new(time.Now()))
 			return core.ErrNoLinks
 		}

@@ -195,15 +195,15 @@ func (l *loop) followRoute() {
 		l.pool.RetireLinks()
 	}
 	next := port.follower.route.Load()
-	if next == l.route {
-		return
+	if next != l.route {
+		l.route = next
+		var noPrimary error
+		if next.primary == "" {
+			noPrimary = errors.New(next.why)
+		}
+		l.pool.Reroute(noPrimary)
 	}
-	l.route = next
-	var noPrimary error
-	if next.primary == "" {
-		noPrimary = errors.New(next.why)
-	}
-	l.pool.Reroute(noPrimary)
+	l.pool.Hold(next.isHeld.Load() && next.isAdapted.Load())
 }
 
 // close closes the loop's sessions and sockets. It must be called only after run and all callers of post have returned.

@@ -19,6 +19,10 @@ type poolShell struct {
 
 func (s *poolShell) TakesLinks() bool { return s.loop.route.takesLinks() }
 
+func (s *poolShell) Adapts() bool { return s.loop.route.isAdapted.Load() }
+
+func (s *poolShell) Random() uint64 { return rand.Uint64() }
+
 func (s *poolShell) NextLinkNumber() uint32 {
 	d := s.loop.dispatcher
 	s.turn = (s.turn + 1) % d.linksPerLoop()

@@ -99,6 +99,9 @@ func (d *dispatcher) askForSessions(r *route, from core.Entry) error {
 func (d *dispatcher) askForSessionsAs(r *route, from core.Entry) error {
 	how := core.Dial{From: from, SmallPackets: true}
 	w, _, err := d.dialLink(r.ctx, r, how)
+	if errors.Is(err, core.ErrNoLinks) && r.isAdapted.Load() {
+		return nil
+	}
 	if errors.Is(err, core.ErrNoLinks) {
 		w, err = d.dialWire(r.ctx, r, how, func(server io.ReadWriter) error {
 			answer, err := request(server, resp.AppendCommand(nil, keep.Command, keep.Version, keep.New))

@@ -5,7 +5,7 @@
 // A session has a part for each job: requests and replies buffer the two directions, recoveryPoints confirms,
 // handOverWait leaves a former primary, search and handshake reach the next one, and exit ends the session.
 // stall.go has its wait for the network. Each link has a watch, which replaces the link if it is dead, and
-// consolidation.go brings the sessions back to one link afterwards.
+// consolidation.go brings the sessions back to one link afterwards. adapted.go has the sessions of a move's old server.
 //
 // # Terms
 //

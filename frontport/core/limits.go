@@ -59,6 +59,9 @@ const (
 	// waiting to be handed over.
 	silentAfter = 150 * time.Millisecond
 
+	// pauseMargin is how much of keep.OldPause may have passed before a front port learns of the new primary.
+	pauseMargin = 100 * time.Millisecond
+
 	// DialPause is the delay after the first failed attempt to reach the primary. It doubles up to Timeouts.Retry, or
 	// idlePauseMax for an idle session. It is also the least time from a failed dial to the next link.
 	DialPause = 20 * time.Millisecond

@@ -15,6 +15,9 @@ func (s *Session) reroute() {
 	case s.phase == live && s.handOverWait == nil:
 		s.handOverWait = &handOverWait{session: s, began: s.pool.Now}
 		s.handOverWait.begin()
+		if a := s.adaptation(); a != nil {
+			a.rerouted()
+		}
 	}
 	s.advance()
 }
@@ -50,7 +53,8 @@ func (s *Session) isRecoverable() bool {
 func (s *Session) move() {
 	point, isStale := s.frames.Progress, s.handOverWait != nil
 	untaken, handedOver := s.requests.sent-point.Taken, point.Flags.Has(keep.Moved)
-	isIdle, isRecoverable := point.Flags.Has(keep.Idle) && untaken == 0, s.isRecoverable()
+	// An adapter describes a session only as it hands it over.
+	isIdle, isRecoverable := point.Flags.Has(keep.Idle) && untaken == 0 && s.adaptation() == nil, s.isRecoverable()
 	switch {
 	case s.requests.endIsSent && !handedOver && (!isRecoverable || !s.requests.isDismissed):
 		s.exit.finish()

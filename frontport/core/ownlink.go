@@ -3,6 +3,7 @@ package core
 import (
 	"time"
 
+	"valkey/frontport/core/adapter"
 	"valkey/protocol/keep"
 )
 
@@ -16,10 +17,15 @@ type OwnLink struct {
 	meter  progressMeter
 	// unacknowledged is the last RelayedFlow.Silence.
 	unacknowledged time.Duration
+	// adaptation is nil if the server keeps sessions itself.
+	adaptation *adaptation
 }
 
 func newOwnLink(s *Session) *OwnLink {
 	o := &OwnLink{session: s}
+	if p := s.pool; p.shell.Adapts() {
+		o.adaptation = &adaptation{link: o, adapter: adapter.New(&p.adapters, p.shell.Random()), holds: p.holds}
+	}
 	s.pool.shell.DialOwn(o, s.entry)
 	return o
 }
@@ -31,7 +37,15 @@ func (o *OwnLink) Connected(socket LinkSocket) {
 		return
 	}
 	o.socket = socket
+	o.proceed()
+}
+
+// proceed lets the session send, and gives it what an adapter answers by itself.
+func (o *OwnLink) proceed() {
 	o.session.advance()
+	if o.adaptation != nil {
+		o.adaptation.report(nil)
+	}
 }
 
 // Fail says that the server cannot be reached.
@@ -53,36 +67,57 @@ func (o *OwnLink) Endure(f RelayedFlow) {
 		s.isStalled = false
 		s.advance()
 	}
+	if o.session != nil && o.adaptation != nil {
+		o.adaptation.tick()
+	}
 }
 
 // Serve implements Owner.
 func (o *OwnLink) Serve(readable bool) {
 	s := o.session
 	if !readable || !o.reads() {
-		s.advance()
+		o.proceed()
 		return
 	}
-	switch b, err := o.socket.Read(min(ReadMax, s.replies.window())); {
+	b, err := o.socket.Read(min(ReadMax, s.replies.window()))
+	o.meter.count(len(b), s.pool.Now)
+	switch a := o.adaptation; {
+	case err != nil && a != nil:
+		a.closed(err)
 	case err != nil:
 		s.serverLost(err)
 	case len(b) == 0:
-		s.advance()
+		o.proceed()
+	case a != nil:
+		a.receive(b)
 	default:
-		o.meter.count(len(b), s.pool.Now)
 		s.receive(b)
 	}
 }
 
-func (o *OwnLink) reads() bool { return o.session.phase == greeting || !o.session.replies.isBackedUp() }
+func (o *OwnLink) reads() bool {
+	if o.adaptation != nil && o.adaptation.adapter.Withholds() {
+		return false
+	}
+	return o.session.phase == greeting || !o.session.replies.isBackedUp()
+}
 
 func (o *OwnLink) advance() {
 	s, w := o.session, o.socket
 	if w == nil {
 		return
 	}
-	for p := s.pool; s.hasUnsent() && w.Unsent() == 0; {
+	a := o.adaptation
+	for p := s.pool; s.hasUnsent() && w.Unsent() == 0 && !a.isHolding(); {
 		p.outgoing = s.appendNext(p.outgoing[:0], ReadMax)
-		w.Write(p.outgoing)
+		if a == nil {
+			w.Write(p.outgoing)
+		} else {
+			a.send(p.outgoing)
+		}
+	}
+	if a.isHolding() {
+		a.prepare()
 	}
 	if s.takeEnd() {
 		w.EndOutput()
@@ -92,6 +127,9 @@ func (o *OwnLink) advance() {
 
 func (o *OwnLink) leave() {
 	o.session = nil
+	if o.adaptation != nil {
+		o.adaptation.adapter.Close()
+	}
 	if o.socket == nil {
 		return
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"valkey/frontport/core/adapter"
 	"valkey/internal/bytequeue"
 )
 
@@ -52,6 +53,14 @@ type Pool struct {
 	blocks    bytequeue.Pool
 	// outgoing is the scratch buffer in which an OwnLink collects requests for a write.
 	outgoing []byte
+
+	// routedAt is the time of the last Reroute.
+	routedAt time.Duration
+	// holds is the argument of the last Hold on this route.
+	holds    bool
+	adapters adapter.Shared
+	// translated and framed are scratch buffers for what an adapter sends to its server, and to its session.
+	translated, framed []byte
 }
 
 // NewPool returns an empty pool for the primary that the sentinels know by name.
@@ -85,7 +94,8 @@ func (p *Pool) remove(s *Session) {
 
 // Reroute says that the shell dials another primary from now on, or that it knows none for the reason noPrimary.
 func (p *Pool) Reroute(noPrimary error) {
-	p.noPrimary, p.mover.trouble = noPrimary, nil
+	p.noPrimary, p.mover.trouble, p.holds = noPrimary, nil, false
+	p.routedAt = p.Now
 	for _, k := range p.links.all {
 		k.watch.isFormer = true
 		k.retire()

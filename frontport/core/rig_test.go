@@ -58,6 +58,7 @@ type rig struct {
 	own        *OwnLink
 	server     *socket
 	lacksLinks bool
+	adapts     bool
 	level      keep.LinkLevel
 
 	metrics   [MetricCount]int64
@@ -67,6 +68,8 @@ type rig struct {
 }
 
 func (r *rig) TakesLinks() bool                           { return !r.lacksLinks }
+func (r *rig) Adapts() bool                               { return r.adapts }
+func (r *rig) Random() uint64                             { return 0 }
 func (r *rig) NextLinkNumber() uint32                     { return 0 }
 func (r *rig) DialOwn(o *OwnLink, _ Entry)                { r.own = o }
 func (r *rig) LosesLargePackets()                         {}

@@ -108,6 +108,10 @@ func (q *search) try() {
 		q.fail(p.noPrimary)
 		return
 	}
+	if p.holds && s.isCounted { // The old server may have stepped down, and would not say so.
+		q.fail(keep.ErrNotPrimary)
+		return
+	}
 	takesLinks := p.shell.TakesLinks()
 	if r := q.recovery; r != nil && !r.question.Idle && !takesLinks {
 		q.fail(keep.ErrUnproven)

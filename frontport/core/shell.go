@@ -15,6 +15,10 @@ type Shell interface {
 	DialLink(k *Link, how Dial) (cancel func())
 	// DialOwn is DialLink for a server without shared links.
 	DialOwn(o *OwnLink, from Entry)
+	// Adapts reports whether the primary is the old server of a move, whose connections need an adapter.
+	Adapts() bool
+	// Random returns a number that nobody can predict.
+	Random() uint64
 	// DoubtSupport says that the primary has refused a session as an older release would.
 	DoubtSupport()
 	// IsOnThisMachine reports whether an address belongs to this machine, or to one of its containers.

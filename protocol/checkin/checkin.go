@@ -67,6 +67,8 @@ type Roster struct {
 	IsCurrent bool `json:"current,omitempty"`
 	// IsCrowded is set if it has so many front ports that their cost matters.
 	IsCrowded bool `json:"crowded,omitempty"`
+	// Holds is set while the old server of a move is about to hand over, so that its sessions must send nothing more.
+	Holds bool `json:"holds,omitempty"`
 	// Stamp changes with the rest, and with the primary's address, epoch and settings.
 	Stamp string `json:"stamp,omitempty"`
 }

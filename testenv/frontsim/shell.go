@@ -65,6 +65,9 @@ func (r *portProcess) Abandoned(client netip.AddrPort, why error) {
 	r.w.connections[client].words = why
 }
 
+func (r *portProcess) Adapts() bool   { return false }
+func (r *portProcess) Random() uint64 { return 0 }
+
 func (r *portProcess) DialOwn(*core.OwnLink, core.Entry) {
 	panic("BUG: every simulated server takes links")
 }

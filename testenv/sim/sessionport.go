@@ -113,6 +113,9 @@ func (p *frontPort) DialLink(link *core.Link, how core.Dial) (cancel func()) {
 	return w.Close
 }
 
+func (p *frontPort) Adapts() bool   { return false }
+func (p *frontPort) Random() uint64 { return 0 }
+
 func (p *frontPort) DialOwn(*core.OwnLink, core.Entry) {
 	panic("BUG: every simulated server takes links")
 }

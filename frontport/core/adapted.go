@@ -1,0 +1,152 @@
+package core
+
+import (
+	"slices"
+
+	"valkey/frontport/core/adapter"
+	"valkey/protocol/keep"
+)
+
+// adaptation is the part of an OwnLink that leads to the old server of a move. Its adapter frames what that server
+// sends, and hands the session over.
+type adaptation struct {
+	link    *OwnLink
+	adapter *adapter.Adapter
+	// holds is Pool.holds as of the link's own route, so it stays set once the hand-over has changed that route.
+	holds bool
+	// hasAsked is set once the adapter has asked for the session's scripts in this hold.
+	hasAsked bool
+	// isClosed is set once the server has closed the connection.
+	isClosed bool
+}
+
+// Hold says whether the sentinels are about to replace an old server by a hand-over. Its sessions then send no more
+// requests, so that they have all their replies when it steps down. Reroute ends a hold.
+func (p *Pool) Hold(holds bool) {
+	if holds == p.holds {
+		return
+	}
+	p.holds = holds
+	for _, s := range slices.Clone(p.sessions) {
+		if a := s.adaptation(); a != nil && s.handOverWait == nil {
+			a.hold(holds)
+		}
+	}
+}
+
+// adaptation returns nil unless the session is connected to an old server.
+func (s *Session) adaptation() *adaptation {
+	if o, isOwn := s.carrier.(*OwnLink); isOwn {
+		return o.adaptation
+	}
+	return nil
+}
+
+func (a *adaptation) hold(holds bool) {
+	s := a.link.session
+	a.holds, a.hasAsked = holds, false
+	if !holds && s.phase == live && s.requests.Unread() > 0 {
+		s.dropIfAbandoned()
+	}
+	a.report(nil)
+}
+
+// isHolding reports whether the session's requests stay here for now.
+func (a *adaptation) isHolding() bool { return a != nil && a.holds && a.adapter.MayHold() }
+
+// send passes requests to the server.
+func (a *adaptation) send(requests []byte) {
+	p := a.link.session.pool
+	p.translated = a.adapter.Requests(p.translated[:0], requests, p.Now)
+	a.link.socket.Write(p.translated)
+}
+
+// prepare does what a hand-over needs while the session is held.
+func (a *adaptation) prepare() {
+	s, p := a.link.session, a.link.session.pool
+	if a.adapter.Listens() && s.replies.isBackedUp() { // The server drops the messages that it has not written.
+		a.adapter.Pin()
+	}
+	if !a.hasAsked && !s.requests.endIsSent {
+		p.translated, a.hasAsked = a.adapter.AskForScripts(p.translated[:0], p.Now)
+		a.link.socket.Write(p.translated)
+	}
+}
+
+// receive handles bytes from the server.
+func (a *adaptation) receive(b []byte) {
+	p := a.link.session.pool
+	a.report(a.adapter.Replies(p.framed[:0], b, p.Now))
+}
+
+// tick is due a few times a second.
+func (a *adaptation) tick() {
+	p := a.link.session.pool
+	if frames := a.adapter.Report(a.adapter.PassOverdue(p.framed[:0], p.Now), a.isTimely()); len(frames) > 0 {
+		a.report(frames)
+	}
+}
+
+// report gives the session frames, and all that the adapter has to add. An answer in the handshake may make the session
+// send more, which may be due an answer too.
+func (a *adaptation) report(frames []byte) {
+	s := a.link.session
+	for s != nil && s == a.link.session {
+		p, wasGreeting := s.pool, s.phase == greeting
+		frames = a.adapter.Report(frames, a.isTimely())
+		if a.mayHandOver() {
+			frames = a.adapter.HandOver(frames, p.Now)
+		}
+		isLast := len(frames) == 0 || !wasGreeting
+		if cap(frames) > cap(p.framed) {
+			p.framed = frames
+		}
+		s.receive(frames)
+		if isLast {
+			return
+		}
+		frames = p.framed[:0]
+	}
+}
+
+// isTimely reports whether an arriving subscriber is within the pause in which its new primary publishes nothing.
+func (a *adaptation) isTimely() bool {
+	p := a.link.session.pool
+	return p.Now-p.routedAt+p.watcher.stall < keep.OldPause-pauseMargin
+}
+
+// mayHandOver reports whether the server has stepped down in a hand-over. The sentinels close its subscribers before
+// they name the successor, so a subscriber that reads to that end has every message, and none of the successor's.
+func (a *adaptation) mayHandOver() bool {
+	s := a.link.session
+	isFormer := s.handOverWait != nil && !a.adapter.Listens()
+	return a.holds && s.phase == live && (a.isClosed || isFormer || a.adapter.Withholds())
+}
+
+// closed handles the end of the connection. Outside a hand-over that is the server's decision, or its crash.
+func (a *adaptation) closed(why error) {
+	s := a.link.session
+	if s.phase == greeting {
+		s.serverLost(why)
+		return
+	}
+	a.isClosed = true
+	a.report(nil)
+	switch {
+	case a.link.session == nil:
+	case a.holds:
+		s.exit.lose()
+		s.advance()
+	default:
+		s.serverClosed()
+	}
+}
+
+// rerouted is called when the session has begun to wait for a hand-over. Without a hold none comes.
+func (a *adaptation) rerouted() {
+	if a.holds {
+		a.report(nil)
+	} else {
+		a.link.session.exit.lose()
+	}
+}

@@ -1,0 +1,175 @@
+package core
+
+import (
+	"io"
+	"net/netip"
+	"strings"
+	"testing"
+	"time"
+
+	"valkey/protocol/keep"
+)
+
+const subscribed = "*3\r\n$9\r\nsubscribe\r\n$1\r\na\r\n:1\r\n"
+
+// oldRig returns a rig whose session has exchanged that much with the old server of a move.
+func oldRig(t *testing.T, requests, replies string) *rig {
+	r := newRig(t)
+	r.Close()
+	r.client, r.lacksLinks, r.adapts = socket{}, true, true
+	r.session = r.Admit(&r.client, netip.AddrPort{}, Entry{}, 0)
+	r.connectOwn()
+	r.request(requests)
+	r.answerOwn(replies)
+	if string(r.server.out) != requests || string(r.client.out) != replies {
+		t.Fatalf("the server has %q, and the client %q", r.server.out, r.client.out)
+	}
+	r.server.out, r.client.out = nil, nil
+	return r
+}
+
+func (r *rig) connectOwn() {
+	r.server = new(socket)
+	r.own.Connected(r.server)
+}
+
+func (r *rig) answerOwn(text string) {
+	r.server.in = []byte(text)
+	r.own.Serve(true)
+	r.EndTurn()
+}
+
+func (r *rig) closeOwn() {
+	r.server.readError = io.EOF
+	r.answerOwn("")
+}
+
+// cutOver names a server of the fleet.
+func (r *rig) cutOver() {
+	r.adapts = false
+	r.Reroute(nil)
+	r.EndTurn()
+}
+
+// expectResume wants the session to come to that server with a state, and then to send it requests.
+func (r *rig) expectResume(state, requests string) {
+	r.t.Helper()
+	if r.client.hasEnded || r.session.phase != greeting {
+		r.t.Fatalf("the session is in phase %d", r.session.phase)
+	}
+	r.connectOwn()
+	r.answerOwn(keep.OK)
+	if !strings.Contains(string(r.server.out), state) {
+		r.t.Errorf("the state is %q", r.server.out)
+	}
+	r.server.out = nil
+	r.answerOwn(keep.OK)
+	if string(r.server.out) != requests || len(r.client.out) > 0 {
+		r.t.Errorf("the new primary gets %q, and the client %q", r.server.out, r.client.out)
+	}
+}
+
+func TestHeldRequestRunsOnlyOnTheSuccessor(t *testing.T) {
+	t.Parallel()
+	for _, isKilledFirst := range []bool{false, true} {
+		r := oldRig(t, "SELECT 3\r\n", keep.OK)
+		r.Hold(true)
+		r.request("INCR n\r\n")
+		if len(r.server.out) > 0 {
+			t.Fatalf("the old server gets %q", r.server.out)
+		}
+		old := r.own
+		if isKilledFirst {
+			r.closeOwn()
+			r.pass(time.Second)
+			if r.own != old {
+				t.Fatal("the session returns to a server that may have stepped down")
+			}
+		}
+		r.cutOver()
+		r.expectResume("SELECT", "INCR n\r\n")
+	}
+}
+
+func TestHoldEndsWithoutAHandOver(t *testing.T) {
+	t.Parallel()
+	for want, hasGivenUp := range map[string]bool{"INCR n\r\n": false, "": true} {
+		r := oldRig(t, "PING\r\n", "+PONG\r\n")
+		r.Hold(true)
+		r.request("INCR n\r\n")
+		r.pass(5 * time.Second)
+		r.client.hasHungUp = hasGivenUp
+		r.Hold(false)
+		if string(r.server.out) != want {
+			t.Errorf("the server gets %q, want %q", r.server.out, want)
+		}
+	}
+}
+
+func TestBlockedSessionLeavesAnOldServerByItsRefusal(t *testing.T) {
+	t.Parallel()
+	r := oldRig(t, "BLPOP l 10\r\n", "")
+	r.pass(4 * time.Second)
+	r.Hold(true)
+	r.answerOwn("-UNBLOCKED force unblock from blocking operation\r\n")
+	r.cutOver()
+	r.expectResume(`"wait_ms":6000`, "BLPOP l 10\r\n")
+}
+
+func TestSubscriberReadsAnOldServerToItsEnd(t *testing.T) {
+	t.Parallel()
+	const message = "*3\r\n$7\r\nmessage\r\n$1\r\na\r\n$1\r\nx\r\n"
+	r := oldRig(t, "SUBSCRIBE a\r\n", subscribed)
+	r.Hold(true)
+	r.cutOver()
+	r.answerOwn(message)
+	if string(r.client.out) != message {
+		t.Fatalf("the client gets %q", r.client.out)
+	}
+	r.client.out = nil
+	r.closeOwn()
+	r.expectResume("SUBSCRIBE", "")
+}
+
+func TestOldServerClosesSessionsWithoutAProof(t *testing.T) {
+	t.Parallel()
+	for name, event := range map[string]func(*rig){
+		"killed or timed out": (*rig).closeOwn,
+		"failed over":         (*rig).cutOver,
+		"dead":                func(r *rig) { r.own.Fail(io.EOF) },
+		"unanswered and killed": func(r *rig) {
+			r.request("INCR n\r\n")
+			r.Hold(true)
+			r.closeOwn()
+		},
+		"unanswered and replaced": func(r *rig) {
+			r.request("INCR n\r\n")
+			r.Hold(true)
+			r.cutOver()
+			r.pass(2 * handOverWaitMax)
+		},
+	} {
+		r := oldRig(t, "SELECT 3\r\n", keep.OK)
+		event(r)
+		if !r.client.hasEnded {
+			t.Errorf("%s: the session goes on", name)
+		}
+	}
+}
+
+func TestSubscriberGoesBackOnlyWithinThePause(t *testing.T) {
+	t.Parallel()
+	for delay, isClosed := range map[time.Duration]bool{keep.OldPause / 2: false, keep.OldPause: true} {
+		r := liveRig(t, progressFrame(keep.Listens))
+		r.watcher.stall = 0 // The rig begins with an hour without pings.
+		r.answer(frame(keep.KindState, "SUBSCRIBE a\r\nKEEPSESSION '{\"history\":\"h\"}'\r\n") + progressFrame(keep.Moved))
+		r.lacksLinks, r.adapts = true, true
+		r.Reroute(nil)
+		r.pass(delay)
+		r.connectOwn()
+		r.answerOwn(subscribed)
+		if r.client.hasEnded != isClosed || len(r.client.out) > 0 {
+			t.Errorf("after %v: closed is %v, and the client gets %q", delay, r.client.hasEnded, r.client.out)
+		}
+	}
+}
