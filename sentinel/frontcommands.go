@@ -38,6 +38,7 @@ func checkIn(c *call) error {
 		}
 		d.registry.Note(c.Client.ID, from.Addr(), report, c.s.now())
 	}
+	c.s.desks.noteStamp(d, c.Client, string(c.Argv[3]))
 	if string(c.Argv[3]) != d.roster.Stamp {
 		return d.writeStamp(c.Reply)
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"hash/fnv"
+	"maps"
 	"net"
 	"slices"
 	"strconv"
@@ -40,6 +41,8 @@ type frontDesk struct {
 	registry frontports.Registry
 	// guests has the connections that have asked. The waiter is that of the last check-in, or nil.
 	guests map[*session.Client]*waiter
+	// unheld has those of them that have yet to check in with the roster of the present hold.
+	unheld map[*session.Client]*waiter
 }
 
 // frontDesks has a desk for each primary about which a connection has sent SENTINEL FRONT.
@@ -82,6 +85,7 @@ func (f *frontDesks) leave(cl *session.Client) {
 	d.registry.Forget(cl.ID)
 	delete(f.byGuest, cl)
 	delete(d.guests, cl)
+	delete(d.unheld, cl)
 	if len(d.guests) == 0 {
 		delete(f.byName, d.name)
 	}
@@ -91,15 +95,17 @@ func (f *frontDesks) leave(cl *session.Client) {
 func (f *frontDesks) beat(ticked time.Duration) {
 	f.isCrowded = len(f.byGuest) > crowdedAbove || f.isCrowded && len(f.byGuest) > crowdedAbove/2
 	for _, d := range f.byName {
-		if primary, _ := f.s.monitor.Address(d.name); ticked%d.roster.Hold() < quorum.TickEvery || primary != d.primary {
+		primary, _ := f.s.monitor.Address(d.name)
+		holds, _ := f.s.monitor.Holds(d.name)
+		if ticked%d.roster.Hold() < quorum.TickEvery || primary != d.primary || holds != d.roster.Holds {
 			f.refresh(d)
 		}
 	}
 }
 
-// emitted tells the front ports of a new primary without waiting for a tick.
+// emitted tells the front ports of a new primary, or of a hold, without waiting for a tick.
 func (f *frontDesks) emitted(e monitor.Emit) {
-	if e.Name != switchChannel && e.Name != "+promoted-slave" {
+	if e.Name != switchChannel && e.Name != "+promoted-slave" && e.Name != "+selected-slave" {
 		return
 	}
 	for word := range strings.FieldsSeq(e.Payload) {
@@ -113,7 +119,11 @@ func (f *frontDesks) emitted(e monitor.Emit) {
 func (f *frontDesks) refresh(d *frontDesk) {
 	s := f.s
 	d.primary, _ = s.monitor.Address(d.name)
+	held := d.roster.Holds
 	d.roster = s.roster(d.name)
+	if d.roster.Holds && !held {
+		d.unheld = maps.Clone(d.guests)
+	}
 	d.roster.IsCrowded = f.isCrowded
 	d.roster.Stamp = f.stamp(d)
 	scene := frontports.Scene{Primary: dialable(d.primary), Servers: d.roster.Servers}
@@ -128,6 +138,17 @@ func (f *frontDesks) refresh(d *frontDesk) {
 		if w != nil {
 			s.resume(w, d.writeStamp)
 		}
+	}
+}
+
+// noteStamp tells the monitor once all guests have checked in with the stamp of a hold.
+func (f *frontDesks) noteStamp(d *frontDesk, cl *session.Client, stamp string) {
+	if !d.roster.Holds || stamp != d.roster.Stamp {
+		return
+	}
+	delete(d.unheld, cl)
+	if len(d.unheld) == 0 {
+		f.s.step(monitor.Held{Name: d.name})
 	}
 }
 
@@ -161,6 +182,7 @@ func (s *Sentinel) roster(name string) (r checkin.Roster) {
 		}
 	}
 	r.IsCurrent = s.standing.InContact && r.Has(r.Self)
+	r.Holds, _ = s.monitor.Holds(name)
 	servers, _ := s.monitor.Answering(name)
 	for _, a := range servers[:min(len(servers), checkin.ListedMax)] {
 		r.Servers = append(r.Servers, dialable(a))

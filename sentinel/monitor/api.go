@@ -181,6 +181,9 @@ type Applied struct {
 	Changes []ledger.Change
 }
 
+// Held says that all front ports of a primary have heard that they are to hold their requests back; see Holds.
+type Held struct{ Name string }
+
 // Restored replaces everything that was agreed: the ledger was loaded from a snapshot.
 type Restored struct {
 	Epoch     ledger.Epoch
@@ -306,6 +309,7 @@ func (HelloHeard) event()      {}
 func (Resolved) event()        {}
 func (Applied) event()         {}
 func (Restored) event()        {}
+func (Held) event()            {}
 func (Outcome) event()         {}
 func (Confirmed) event()       {}
 func (StatusAsked) event()     {}

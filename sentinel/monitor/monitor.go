@@ -121,6 +121,10 @@ func (m *Monitor) take(ev Event) {
 		m.applied(ev)
 	case Restored:
 		m.restored(ev)
+	case Held:
+		if watch := m.watches[ev.Name]; watch != nil {
+			watch.driver.Held()
+		}
 	case Outcome:
 		w.Answered(ev.ID, ev.Err)
 	case Confirmed:

@@ -11,6 +11,7 @@ import (
 	"valkey/internal/hosts"
 	"valkey/protocol/outlook"
 	"valkey/sentinel/ledger"
+	"valkey/sentinel/monitor/failover"
 	"valkey/sentinel/monitor/observe"
 	"valkey/sentinel/warning"
 )
@@ -34,6 +35,12 @@ func view[T any](m *Monitor, name string, read func(*watch) T) (value T, ok bool
 // Address is what GET-PRIMARY-ADDR-BY-NAME answers.
 func (m *Monitor) Address(name string) (ledger.Addr, bool) {
 	return view(m, name, func(w *watch) ledger.Addr { return m.world.Shown(w.fleet.Address()) })
+}
+
+// Holds reports whether front ports are to hold their requests back, since the old server of a move is about to hand
+// over.
+func (m *Monitor) Holds(name string) (holds, ok bool) {
+	return view(m, name, func(w *watch) bool { return failover.Holds(w.fleet) })
 }
 
 // Record returns the fields of the reply to SENTINEL PRIMARY.

@@ -116,6 +116,11 @@ type step struct {
 	refusal string
 	// calledOff is set once the old primary was told to abort the switchover.
 	calledOff bool
+	// heldAt is when the front ports have confirmed a hold, or 0.
+	heldAt time.Duration
+	// separatesSince is when the order of awaitsSubscribers was sent, or 0. isSeparated is set once that is answered.
+	separatesSince time.Duration
+	isSeparated    bool
 	// killed is set, during the step Following, once the clients were disconnected after a switchover, or need not be.
 	killed bool
 
@@ -382,7 +387,8 @@ func (d *Driver) MayBePaused(s *observe.Server) bool {
 	if !f.Standing.InContact { // the failover may never end, so hellos must resume for new sentinels to find this one
 		return isOldPrimary && f.Now < d.state.since+max(f.Config.FailoverTimeout, switchoverMax)
 	}
-	return fo.State != ledger.Following || fo.Way == ledger.Switchover && !d.state.killed && isOldPrimary
+	isPaused := isOldPrimary || s != nil && keepsNoSessions(s)
+	return fo.State != ledger.Following || fo.Way == ledger.Switchover && !d.state.killed && isPaused
 }
 
 // StateName returns stock Sentinel's name for the state of fo, as the field failover-state shows it.

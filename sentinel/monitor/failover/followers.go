@@ -137,7 +137,11 @@ func (d *Driver) endSwitchover(fo *ledger.Failover) {
 			if s.KnowsEpochs {
 				commands = append(commands, roleCommand(s, follow, fo.Epoch))
 			}
-			if f.Same(s.Addr, a) && s.Up() {
+			switch {
+			case !f.Same(s.Addr, a) || !s.Up():
+			case follow == nil && keepsNoSessions(s):
+				welcome(s)
+			default:
 				s.Order(nil, killClients(commands, []string{"CLIENT", "UNPAUSE"})...)
 			}
 		}

@@ -109,6 +109,7 @@ func (d *Driver) promote(fo *ledger.Failover) {
 	// In strict mode the order to lead an in-sync set also promotes the server, even if it refuses the usual transaction.
 	leadsAnyway := d.state.refusal != "" && fo.Way == ledger.Promote && d.Judge.Owner.Leads()
 	switch {
+	case obeyed() && d.awaitsSubscribers(fo, s):
 	case obeyed(), leadsAnyway:
 		d.Judge.Proposer.Offer(&ledger.Promoted{Ref: f.Agreed.Ref, Fence: fo.Fence})
 	case fo.Way == ledger.Switchover:
@@ -148,6 +149,9 @@ func (d *Driver) switchOver(fo *ledger.Failover, s *observe.Server) {
 		limit = min(limit, switchoverMax)
 	}
 	deadline, connectBy := d.state.since+limit, d.state.since+min(connectWait, limit/2)
+	if Holds(f) {
+		deadline, connectBy = deadline+holdMax, connectBy+holdMax
+	}
 	worthStarting := func() bool { return deadline-f.Now >= time.Second }
 	switch {
 	case d.state.refusal != "":
@@ -158,7 +162,7 @@ func (d *Driver) switchOver(fo *ledger.Failover, s *observe.Server) {
 		d.giveUpSwitchover(fo, "the primary is down")
 	case d.state.switching && hasGivenUp(old, d.state.sentAt):
 		d.giveUpSwitchover(fo, "it has given up")
-	case d.state.switching:
+	case d.state.switching, d.awaitsHold():
 	case !s.LinkUp && !s.KeepsData && !f.Timer.Due(connectBy):
 		// Wait for the candidate to reconnect, since the primary would refuse to hand over to it until then.
 	case d.state.sentAt == 0 || f.Timer.Due(d.state.sentAt+switchoverAgain):

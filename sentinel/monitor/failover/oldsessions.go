@@ -1,0 +1,85 @@
+package failover
+
+import (
+	"strconv"
+	"time"
+
+	"valkey/protocol/keep"
+	"valkey/sentinel/ledger"
+	"valkey/sentinel/monitor/observe"
+)
+
+// The old server of a move keeps no sessions, so its front ports do (frontport/core/adapter). This file has what they
+// need from a switchover.
+
+const (
+	// holdWait is the time for the replies to the front ports' last requests. holdMax ends the wait for a front port
+	// that does not confirm the hold, since the clients of the others are waiting.
+	holdWait = 200 * time.Millisecond
+	holdMax  = time.Second
+	// unannouncedPauseMax ends the pause of an old server whose promotion no driver announces.
+	unannouncedPauseMax = 3 * time.Second
+)
+
+func keepsNoSessions(s *observe.Server) bool { return s.IsOld() && !s.KnowsEpochs }
+
+// Holds reports whether such a server is to hand over, and its successor is not announced yet.
+func Holds(f *observe.Fleet) bool {
+	fo := f.Failover()
+	return fo != nil && fo.State == ledger.Promoting && fo.Way == ledger.Switchover && keepsNoSessions(f.Primary)
+}
+
+// Held records that the front ports hold their requests back.
+func (d *Driver) Held() {
+	if f := d.Judge.Fleet; Holds(f) && d.state.heldAt == 0 {
+		d.state.heldAt = f.Now
+		f.Timer.Touch()
+	}
+}
+
+// awaitsHold reports whether the front ports' last requests may still be unanswered. The primary would hold a write
+// among them, and nothing could then prove that it has not run.
+func (d *Driver) awaitsHold() bool {
+	f, end := d.Judge.Fleet, d.state.since+holdMax
+	if d.state.heldAt != 0 {
+		end = d.state.heldAt + holdWait
+	}
+	return Holds(f) && d.state.sentAt == 0 && !f.Timer.Due(end)
+}
+
+// awaitsSubscribers separates the subscribers' messages of the two primaries, before anybody learns of the new one. It
+// reports whether that is still under way.
+//
+// An old server that has stepped down would pass its successor's messages on, which a subscriber gets again when it
+// moves. One that has taken over keeps no messages for subscribers that arrive late.
+func (d *Driver) awaitsSubscribers(fo *ledger.Failover, candidate *observe.Server) bool {
+	f := d.Judge.Fleet
+	old, command := f.Primary, []string{"CLIENT", "KILL", "TYPE", "pubsub"}
+	if keepsNoSessions(candidate) {
+		old, command = candidate, pause(unannouncedPauseMax)
+	}
+	if fo.Way != ledger.Switchover || !keepsNoSessions(old) || !old.Up() || d.state.isSeparated {
+		return false
+	}
+	if d.state.separatesSince == 0 {
+		d.state.separatesSince = f.Now
+		old.Order(func(string) {
+			if d.stillAt(fo) {
+				d.state.isSeparated = true
+				f.Timer.Touch()
+			}
+		}, command)
+	}
+	return !f.Timer.Due(d.state.separatesSince + announceMax)
+}
+
+// welcome ends the switchover to an old server once that is announced. Its clients are the sessions that have just
+// arrived, so none is disconnected. A pause cannot be shortened, only replaced.
+func welcome(old *observe.Server) {
+	old.Order(nil, []string{"MULTI"}, []string{"CLIENT", "UNPAUSE"}, pause(keep.OldPause), []string{"EXEC"})
+	old.Order(nil, []string{"CONFIG", "REWRITE"})
+}
+
+func pause(d time.Duration) []string {
+	return []string{"CLIENT", "PAUSE", strconv.FormatInt(d.Milliseconds(), 10), "WRITE"}
+}
