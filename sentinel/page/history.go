@@ -2,7 +2,10 @@ package page
 
 import (
 	"cmp"
+	"net"
+	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"valkey/frontend/web"
@@ -54,16 +57,36 @@ func (s site) readHistory(name string, last int) *history {
 			Detail: web.Printable(d.Detail), Text: web.Printable(s.Sentence(d)),
 		}
 		if d.What == "remark" {
-			h.Decisions[i].describeWarning()
+			h.Decisions[i].describeWarning(h.Name)
 		}
 	}
 	return h
 }
 
-func (d *decision) describeWarning() {
+func (d *decision) describeWarning(name string) {
 	if parts := warning.Parse(d.Detail); len(parts) > 0 {
-		d.Code, d.Problem = parts[0].Code, parts[0].Problem
+		d.Code, d.Problem = parts[0].Code, withoutLabels(parts[0].Problem, name)
 	}
+}
+
+// A warning names an instance as events do, since it also goes to the log.
+var (
+	primaryLabel = regexp.MustCompile(`\bmaster (\S+) (\S+) (\d+)\b`)
+	otherLabel   = regexp.MustCompile(`\b(slave|sentinel) \S+ (\S+) (\d+) @ \S+ \S+ \d+\b`)
+)
+
+// withoutLabels replaces those labels by a role and an address. name is the primary's.
+func withoutLabels(text, name string) string {
+	text = otherLabel.ReplaceAllStringFunc(text, func(label string) string {
+		m := otherLabel.FindStringSubmatch(label)
+		return "the " + strings.Replace(m[1], "slave", "replica", 1) + " " + net.JoinHostPort(m[2], m[3])
+	})
+	return primaryLabel.ReplaceAllStringFunc(text, func(label string) string {
+		if m := primaryLabel.FindStringSubmatch(label); m[1] == name {
+			return "the primary " + net.JoinHostPort(m[2], m[3])
+		}
+		return label
+	})
 }
 
 // timeline is one failover, from the first report that led to it.

@@ -164,3 +164,18 @@ func TestClusterCountsOnlyLeasedSlotsAsServed(t *testing.T) {
 		t.Errorf("%d owned, %d served: %+v, %+v", c.Owned, c.Served, c.Shards, c.Problems)
 	}
 }
+
+func TestRemarksNameInstancesPlainly(t *testing.T) {
+	for label, want := range map[string]string{
+		"slave 10.0.0.4:6379 10.0.0.4 6379 @ m 10.0.0.1 6379": "the replica 10.0.0.4:6379",
+		"sentinel 0a1b ::1 26379 @ m ::1 6379":                "the sentinel [::1]:26379",
+		"master m 10.0.0.1 6379":                              "the primary 10.0.0.1:6379",
+		"master is at 5":                                      "master is at 5",
+	} {
+		d := decision{Detail: warning.NoAnswer.With().About(label).String()}
+		d.describeWarning("m")
+		if d.Problem != want+" does not answer" {
+			t.Errorf("%s: %s", label, d.Problem)
+		}
+	}
+}
