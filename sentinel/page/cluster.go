@@ -1,7 +1,10 @@
 package page
 
 import (
+	"fmt"
 	"slices"
+	"strconv"
+	"strings"
 
 	"valkey/internal/slot"
 )
@@ -14,8 +17,10 @@ type cluster struct {
 	Served   int       `json:"served-slots"`
 	Shards   []shard   `json:"shards"`
 	Problems []problem `json:"problems"`
+	Verdict  verdict   `json:"verdict"`
 
 	owned, served slot.Set
+	fleets        []*fleet
 }
 
 // shard describes a fleet as one shard of a strict cluster.
@@ -49,6 +54,9 @@ func clustersOf(fleets []fleet) (all []cluster) {
 		}
 		all[at].add(f)
 	}
+	for i := range all {
+		all[i].Verdict = all[i].judge()
+	}
 	return all
 }
 
@@ -63,9 +71,63 @@ func (c *cluster) add(f *fleet) {
 		s.Ranges = append(s.Ranges, [2]int{span.First, span.Last})
 	}
 	c.Shards = append(c.Shards, s)
+	c.fleets = append(c.fleets, f)
 	c.owned.Join(slots)
 	if s.Serves {
 		c.served.Join(slots)
 	}
 	c.Owned, c.Served = c.owned.Len(), c.served.Len()
+}
+
+// judge gives each question the answer of the shard that is worst off, since a key may be on any of them.
+func (c *cluster) judge() verdict {
+	problems := slices.Clone(c.Problems)
+	for _, f := range c.fleets {
+		problems = append(problems, f.Problems...)
+	}
+	survival := c.worst(func(v *verdict) answer { return v.Survival })
+	survival.clause = strings.Replace(survival.clause, "the shard ", "the cluster ", 1)
+	restore := c.worst(func(v *verdict) answer { return v.Restore })
+	return conclude([]answer{c.service(), survival, restore}, problems)
+}
+
+func (c *cluster) service() answer {
+	a, unserved := c.worst(func(v *verdict) answer { return v.Service }), slot.Count-c.Served
+	clause := thousands(unserved) + " of " + thousands(slot.Count) + " slots are not served"
+	switch {
+	case unserved == 0 && a.isTrouble():
+		return a
+	case unserved == 0:
+		return isHealthy.answer("all "+thousands(slot.Count)+" slots are served", "Every shard's primary serves.")
+	case a.isTrouble():
+		a.clause = clause
+		return a
+	case len(c.Problems) > 0:
+		return isRefusing.answer(clause, sentence(c.Problems[0].Summary))
+	}
+	return isMovingSlots.answer(clause+", or are moving", "The shards report a move of slots at different times.")
+}
+
+// thousands writes a number below a million as the rest of the page does.
+func thousands(n int) string {
+	if n < 1000 {
+		return strconv.Itoa(n)
+	}
+	return fmt.Sprintf("%d,%03d", n/1000, n%1000)
+}
+
+// worst returns the least reassuring of the shards' answers to one question, and says whose it is.
+func (c *cluster) worst(of func(*verdict) answer) answer {
+	worst := c.fleets[0]
+	for _, f := range c.fleets {
+		a, known := of(&f.Verdict), of(&worst.Verdict)
+		if a.condition < known.condition && a.isTrouble() || a.condition == isUnknown && !known.isTrouble() {
+			worst = f
+		}
+	}
+	a := of(&worst.Verdict)
+	if slices.ContainsFunc(c.fleets, func(f *fleet) bool { return of(&f.Verdict).Text != a.Text }) {
+		a.Text = "Shard " + worst.Name + ": " + a.Text
+	}
+	return a
 }

@@ -4,5 +4,5 @@
 // Everything comes from the same data that the SENTINEL commands reply with. It is copied under the sentinel's lock, in
 // short holds, and formatted outside the lock. User-supplied text is passed through web.Printable.
 //
-// Start reading at Mount.
+// Start reading at Mount. The page's first sentence is a pure function of that data, in verdict.go.
 package page

@@ -47,6 +47,20 @@ func newFrontPorts(all []frontports.Port) frontPorts {
 	return f
 }
 
+// with returns the addresses of the front ports that have one of the given troubles.
+func (f *frontPorts) with(kinds ...*warning.Kind) (addresses []string) {
+	for i := range f.all {
+		if p := &f.all[i]; slices.Contains(kinds, p.Trouble) {
+			addresses = append(addresses, p.Address.String())
+		}
+	}
+	return addresses
+}
+
+func (f *frontPorts) counted() string {
+	return plural(f.Count, "known front port", "known front ports")
+}
+
 func addFrontPorts(m *web.Metrics, name string, f *frontPorts) {
 	m.Gauge("sentinel_front_ports", "Processes of front ports that this sentinel knows.", float64(f.Count),
 		"master_name", name)

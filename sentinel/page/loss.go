@@ -40,13 +40,17 @@ func (f *fleet) sentinelsNeeded() int {
 	return max(int(f.Record.number("quorum")), voters/2+1)
 }
 
-// machines returns the function that names the machine of an address. Servers that share one loopback address are a
-// trial, in which each process stands for a machine.
-func (f *fleet) machines() func(address string) string {
+// isTrial reports whether all servers share one loopback address.
+func (f *fleet) isTrial() bool {
 	host := hosts.Of(f.Primary.Address)
 	ip, _ := netip.ParseAddr(host) // The zero value, for a name, is not loopback.
 	isElsewhere := func(s server) bool { return hosts.Of(s.Address) != host }
-	if (ip.IsLoopback() || host == "localhost") && !slices.ContainsFunc(f.Replicas, isElsewhere) {
+	return (ip.IsLoopback() || host == "localhost") && !slices.ContainsFunc(f.Replicas, isElsewhere)
+}
+
+// machines returns the function that names the machine of an address. In a trial, each process stands for a machine.
+func (f *fleet) machines() func(address string) string {
+	if f.isTrial() {
 		return func(address string) string { return address }
 	}
 	return hosts.Of

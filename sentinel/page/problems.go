@@ -18,6 +18,23 @@ type problem struct {
 	Remedy   string   `json:"remedy,omitempty"`
 }
 
+func (p problem) is(kinds ...*warning.Kind) bool {
+	return slices.ContainsFunc(kinds, func(k *warning.Kind) bool { return k.Code == p.Code })
+}
+
+// unplanned leaves out the problem that is only the normal state of a move before its cut-over.
+func unplanned(all []problem) []problem {
+	return slices.DeleteFunc(slices.Clone(all), func(p problem) bool { return p.is(warning.MovingIn) })
+}
+
+// problem returns the first problem of one of the given kinds, or nil.
+func (f *fleet) problem(kinds ...*warning.Kind) *problem {
+	if i := slices.IndexFunc(f.Problems, func(p problem) bool { return p.is(kinds...) }); i >= 0 {
+		return &f.Problems[i]
+	}
+	return nil
+}
+
 // problems lists what is wrong with a fleet, starting with any obstacle to a failover.
 func (f *fleet) problems(sentinels []record) []problem {
 	list := problemList{all: []problem{}, serving: f.serving()}

@@ -68,10 +68,18 @@ type fleet struct {
 	LossRisk   string     `json:"loss-risk,omitempty"`
 	FrontPorts frontPorts `json:"front-ports"`
 	// Record holds the fields of SENTINEL PRIMARY.
-	Record record `json:"record"`
+	Record  record  `json:"record"`
+	Move    *move   `json:"move,omitempty"`
+	Verdict verdict `json:"verdict"`
 
 	// name is the exact name; Name is its printable form.
 	name string
+	// noQuorum is the error of CKQUORUM, or "".
+	noQuorum string
+	// info is the primary's last INFO.
+	info monitor.CachedInfo
+	// backupAge is the time since the last backup, or 0 if none is known.
+	backupAge time.Duration
 }
 
 type server struct {
@@ -150,6 +158,7 @@ type views struct {
 	infos      []monitor.CachedInfo
 	noQuorum   error
 	frontPorts []frontports.Port
+	backupAge  time.Duration
 }
 
 // readViews copies the state of the named primary, or returns nil if it is not watched. The caller must hold the
@@ -167,6 +176,16 @@ func (s site) readViews(name string) *views {
 	v.info = v.infos[0].Text
 	v.frontPorts, _ = s.FrontPorts(name)
 	_, v.noQuorum = s.Quorum(name)
+	return v
+}
+
+// readViewsAndBackup also searches the primary's history, which would take too long for all primaries.
+func (s site) readViewsAndBackup(name string) *views {
+	v := s.readViews(name)
+	all, _ := s.Decisions(name)
+	if at := lastBackup(all); v != nil && !at.IsZero() {
+		v.backupAge = max(time.Since(at), time.Second)
+	}
 	return v
 }
 
@@ -209,7 +228,11 @@ func (s site) readTopology(r web.Request, name string) (topology, error) {
 	}
 	t := topology{TimeMs: time.Now().UnixMilli(), Group: h.group, Primaries: []fleet{}}
 	t.Group.Text, t.Group.Members = web.Printable(t.Group.Text), append([]Member{}, t.Group.Members...)
-	all, err := readEach(r, h.names, s.readViews)
+	read := s.readViews
+	if name != "" {
+		read = s.readViewsAndBackup
+	}
+	all, err := readEach(r, h.names, read)
 	for _, v := range all {
 		if v != nil {
 			t.Primaries = append(t.Primaries, v.fleet(&t.Group))
@@ -226,6 +249,10 @@ func (v *views) fleet(g *Group) fleet {
 	r := newRecord(v.primary)
 	f := fleet{
 		name: v.name, Name: web.Printable(v.name), Key: url.QueryEscape(v.name), Record: r, Quorum: v.noQuorum == nil,
+		backupAge: v.backupAge,
+	}
+	if len(v.infos) > 0 {
+		f.info = v.infos[0]
 	}
 	f.Primary, f.Replicas = v.servers(r)
 	others := make([]record, len(v.sentinels))
@@ -233,15 +260,18 @@ func (v *views) fleet(g *Group) fleet {
 		others[i] = newRecord(fields)
 	}
 	f.Sentinels = g.watchers(r, others)
-	if f.Obstacle = r["failover-obstacle"]; f.Obstacle == "" && v.noQuorum != nil {
-		f.Obstacle = web.Printable(v.noQuorum.Error())
+	if v.noQuorum != nil {
+		f.noQuorum = web.Printable(v.noQuorum.Error())
 	}
+	f.Obstacle = cmp.Or(r["failover-obstacle"], f.noQuorum)
 	f.Possible, f.State = f.Obstacle == "", f.state()
 	if f.Possible {
 		f.LossRisk = f.lossRisk()
 	}
 	f.FrontPorts = newFrontPorts(v.frontPorts)
 	f.Problems = f.problems(others)
+	f.Move = f.move()
+	f.Verdict = f.judge()
 	return f
 }
 
@@ -311,7 +341,7 @@ func (g *Group) roleOf(id string) string {
 // state returns a one-phrase summary of the fleet: the worst condition that applies.
 func (f *fleet) state() string {
 	switch {
-	case f.Record.has("failover_in_progress"):
+	case f.isFailingOver():
 		return "failing over"
 	case f.Primary.Health != up:
 		return f.Primary.Health
@@ -323,6 +353,13 @@ func (f *fleet) state() string {
 		return "degraded"
 	}
 	return "healthy"
+}
+
+// infoField returns a field of the primary's last INFO, or "". A search is cheaper than parsing all of it.
+func (f *fleet) infoField(name string) string {
+	_, rest, _ := strings.Cut(f.info.Text, "\n"+name+":")
+	value, _, _ := strings.Cut(rest, "\r")
+	return value
 }
 
 func (f *fleet) replicasUp() int {

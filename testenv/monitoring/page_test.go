@@ -9,6 +9,7 @@ import (
 	"flag"
 	"fmt"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -120,6 +121,8 @@ func TestPage(t *testing.T) {
 	}()
 	t.Run("failover", func(t *testing.T) { pageOfFailover(tab{t, ctx}) })
 	t.Run("risks", func(t *testing.T) { pageOfRisks(tab{t, ctx}) })
+	t.Run("archive", func(t *testing.T) { pageOfArchive(tab{t, ctx}) })
+	t.Run("move", func(t *testing.T) { pageOfMove(tab{t, ctx}) })
 	t.Run("200 primaries", func(t *testing.T) { pageOfMany(tab{t, ctx}) })
 	t.Run("shards", func(t *testing.T) { pageOfShards(tab{t, ctx}) })
 	stop()
@@ -141,9 +144,9 @@ func pageOfRisks(b tab) {
 		do(b.T, primary, "QUIT", "STRANDED", 6400)
 		return strings.Contains(b.text("main"), "Reaches no sentinel")
 	})
-	b.shows("#heading, #verdict", "At risk", "1 of 1 front port")
+	b.shows("#heading, #answers", "At risk", "1 of 1 known front port may not follow a failover")
 	do(b.T, sentinel, "SENTINEL", "SET", ha.Name, "quorum", 3)
-	b.shows("#verdict", "Not ready for the loss of a machine: without 127.0.0.1:")
+	b.shows("#verdict, #answers", "would not survive the loss of a machine", "Without 127.0.0.1:", "Remedy: ")
 	b.look("at-risk")
 	b.do(chromedp.Click(chromedp.CSS("#ids")))
 	b.shows("#decisions", set)
@@ -154,7 +157,8 @@ func pageOfFailover(b tab) {
 	sentinel := f.Sentinels[0]
 	b.prefer("light")
 	b.do(chromedp.EmulateViewport(1200, 860), chromedp.Navigate(sentinel.URL("/")))
-	b.shows("#verdict", "Ready to fail over", "3 of 3 sentinels", "2 of 2 replicas")
+	b.shows("#verdict", "The primary is up", "No archive is known")
+	b.shows("#answers", "No front port is known", "Ready to fail over", "3 of 3 sentinels", "2 of 2 replicas")
 	b.shows(".primary", old.Addr)
 	b.shows(".replicas", without(f.Servers, old)[0].Addr, without(f.Servers, old)[1].Addr, "lag ")
 	b.shows(".sentinels", append(f.SentinelAddrs(), "leader")...)
@@ -167,7 +171,10 @@ func pageOfFailover(b tab) {
 	b.shows("#timeline", "Completed", "Reported down", "Quorum agrees", "New primary confirmed", next.Addr, " ms")
 	b.shows(".evidence", next.Addr+" priority 100")
 	b.shows(".replicas .bad", old.Addr, "Not answering")
-	b.shows("#heading, #verdict", "Degraded", "1 of 2 replicas")
+	b.shows("#heading, #answers", "Degraded", "1 of 2 replicas")
+	b.shows("#problems", old.Addr+" cannot be reached", "Remedy: ")
+	// The sentinel makes a remark of that after some seconds, which the page shows once the server is back.
+	await(b.T, sentinel.URL("/history/"+ha.Name), 200, `"problem":"the replica `+old.Addr+" cannot be reached")
 	b.look("failed-over")
 	if err := f.Start(old); err != nil {
 		b.Fatal(err)
@@ -177,7 +184,11 @@ func pageOfFailover(b tab) {
 	// the page.
 	primary := f.Settle(b.T)
 	b.shows("#heading, #timeline", "Healthy", "Quorum agrees")
-	b.look("recovered") // This screenshot is the source of docs/guide/page.png.
+	b.shows("#decisions", "The replica "+old.Addr+" cannot be reached")
+	if dated := `^(\d{4}-\d\d-\d\d [\d:.]+\n?)+$`; !regexp.MustCompile(dated).MatchString(b.text("time")) {
+		b.Errorf("times lack their date: %s", b.text("time"))
+	}
+	b.look("recovered")
 	replicas := without(f.Servers, primary)
 	for _, n := range replicas {
 		do(b.T, n, "CLIENT", "PAUSE", 600_000, "WRITE")
@@ -197,12 +208,8 @@ func pageOfFailover(b tab) {
 	b.shows("#heading", "Healthy")
 
 	do(b.T, sentinel, "SENTINEL", "PAUSE", ha.Name, 3600, "<b>kernel</b> upgrade")
-	b.shows("#verdict", "paused by an operator, and resume in 60 min")
-	if folded := b.text("#problem-list"); folded != "" {
-		b.Errorf("the details are not folded: %q", folded)
-	}
-	b.do(chromedp.Click(chromedp.CSS("#problem-count")))
-	b.shows("#problem-list", "<b>kernel</b> upgrade", "SENTINEL RESUME")
+	b.shows("#answers", "paused by an operator, and resume in 60 min")
+	b.shows("#problems", "<b>kernel</b> upgrade", "SENTINEL RESUME")
 	b.shows("#heading", "Paused")
 	want(b.T, sentinel.URL("/quorum/"+ha.Name), 503, "paused")
 	want(b.T, sentinel.URL("/metrics"), 200, `redis_sentinel_failover_paused{master_name="mymaster"} 1`)
@@ -212,13 +219,13 @@ func pageOfFailover(b tab) {
 	b.shows("main", "Ready to fail over", "Crash after200 ms")
 
 	f.Crash(b.T, without(f.Servers, target)...)
-	b.shows("#verdict", "No failover is possible: no replica can be promoted.")
-	b.shows("#problem-list", "Remedy: repair one.")
+	b.shows("#answers", "No failover is possible: no replica can be promoted.")
+	b.shows("#problems", "Remedy: repair one.")
 	b.advisesNoForce()
 	b.look("unprotected")
 
 	f.Crash(b.T, f.Sentinels[1:]...)
-	b.shows("#verdict", "No failover is possible: no leader")
+	b.shows("#answers", "No failover is possible: no leader")
 	b.advisesNoForce()
 	b.shows("#banner", "may be out of date")
 	want(b.T, sentinel.URL("/quorum/"+ha.Name), 503, "NOQUORUM")
@@ -246,14 +253,14 @@ func pageOfMany(b tab) {
 	b.do(chromedp.EmulateViewport(1400, 860), chromedp.Navigate("http://anyone:"+token+"@"+address+"/"))
 	b.shows("#tally", "200 primaries, 1 in trouble")
 	b.shows("#overview tbody:first-child", "No failover is possible: no replica is known.", "sessions", "Unprotected")
-	b.shows("#overview th", "Ready to fail over, with 1 of 1 replica and 1 of 1 sentinel.199 primaries")
+	b.shows("#overview th", "would survive the loss of a server. No archive is known.199 primaries")
 	b.look("overview")
 	if n := b.eval(`document.querySelectorAll("#overview img").length`); n != "0" {
 		b.Errorf("names have made %s elements", n)
 	}
 	b.do(chromedp.Click(chromedp.CSS("#overview a")))
 	b.shows("#list li:first-child", "sessions", "unprotected")
-	b.shows("#verdict", "No failover is possible")
+	b.shows("#answers", "No failover is possible")
 	b.shows("#live", "Live")
 	b.look("many")
 

@@ -31,16 +31,6 @@ async function get(path) {
   return reply.json();
 }
 
-// getTopology adds a state that only the page has, since programs rely on those of /topology.
-async function getTopology(path) {
-  const topology = await get(path);
-  for (const fleet of topology?.primaries ?? []) {
-    const isAtRisk = fleet["loss-risk"] || fleet["front-ports"].troubled || fleet.record["archive-warnings"];
-    if (fleet.state === "healthy" && isAtRisk) fleet.state = "at risk";
-  }
-  return topology;
-}
-
 // paced runs load whenever the result is called, but one at a time, and after each run it rests for at least restMs and
 // some multiple of the run's time: in a storm of failovers the sentinel has better things to do.
 function paced(load, restMs, restFactor) {
@@ -67,14 +57,14 @@ function paced(load, restMs, restFactor) {
 }
 
 const loadAll = paced(async () => {
-  state.topology = await getTopology("topology");
+  state.topology = await get("topology");
   if (!state.key && fleets().length === 1) select(fleets()[0].key);
 }, 250, 8);
 
 const loadSelected = paced(async () => {
   const key = state.key;
   if (!key) return;
-  const [topology, history] = await Promise.all([getTopology(`topology?name=${key}`),
+  const [topology, history] = await Promise.all([get(`topology?name=${key}`),
     get(`history/?name=${key}&last=${state.decisions + 1}`)]);
   if (key !== state.key) return;
   state.selected = topology && history &&
@@ -122,7 +112,6 @@ function fill(element, children) {
   if (!next.isEqualNode(element)) element.replaceChildren(...next.childNodes);
 }
 
-const urgency = ["down", "not answering", "failing over", "unprotected", "paused", "degraded", "at risk", "healthy"];
 const byName = new Intl.Collator("en", { numeric: true });
 
 function fleets() {
@@ -133,9 +122,9 @@ function fleets() {
 // listed are the primaries that pass the filter, those in trouble first.
 function listed() {
   const wanted = $("filter").value.trim().toLowerCase();
-  const words = fleet => [fleet.name, fleet.state, fleet.primary.address, ...fleet.replicas.map(r => r.address)];
+  const words = fleet => [fleet.name, fleet.verdict.word, fleet.primary.address, ...fleet.replicas.map(r => r.address)];
   return fleets().filter(fleet => words(fleet).some(word => word.toLowerCase().includes(wanted)))
-    .sort((a, b) => urgency.indexOf(a.state) - urgency.indexOf(b.state) || byName.compare(a.name, b.name));
+    .sort((a, b) => a.verdict.rank - b.verdict.rank || byName.compare(a.name, b.name));
 }
 
 // options are the list's elements by key. They are kept, so that a refresh cannot swallow a click.
@@ -149,8 +138,8 @@ function option(fleet) {
     item.onclick = () => select(fleet.key);
     options.set(fleet.key, item);
   }
-  if (item.dataset.state !== fleet.state) item.replaceChildren(...views.listItem(fleet));
-  item.dataset.state = fleet.state;
+  if (item.dataset.state !== fleet.verdict.word) item.replaceChildren(...views.listItem(fleet));
+  item.dataset.state = fleet.verdict.word;
   item.ariaSelected = String(fleet.key === state.key);
   return item;
 }
@@ -159,10 +148,10 @@ function renderList() {
   const all = fleets();
   const list = $("list");
   const items = listed().map(option);
-  const troubled = all.filter(fleet => fleet.state !== "healthy").length;
+  const troubled = all.filter(fleet => !["healthy", "moving in"].includes(fleet.verdict.word)).length;
   $("side").hidden = all.length < 2 && all.every(fleet => fleet.key === state.key);
   fill($("tally"), [items.length < all.length ? `${items.length} of ${all.length} match` :
-    `${views.plural(all.length, "primary", "primaries")}, ${troubled ? `${troubled} in trouble` : "all healthy"}`]);
+    `${views.plural(all.length, "primary", "primaries")}, ${troubled ? `${troubled} in trouble` : "none in trouble"}`]);
   if (items.length !== list.children.length || items.some((item, i) => item !== list.children[i])) {
     list.replaceChildren(...items);
   }
@@ -175,7 +164,7 @@ function renderHeader() {
   const group = state.selected?.group ?? state.topology?.group;
   let banner = "";
   if (state.failure) {
-    const since = state.topology ? ` What follows is from ${views.clock(state.topology["time-ms"])}.` : "";
+    const since = state.topology ? ` What follows is from ${views.dated(state.topology["time-ms"])}.` : "";
     banner = `This sentinel cannot be read: ${state.failure}.${since}`;
   } else if (group?.tilt) {
     banner = "This sentinel is in TILT mode: it has been stalled, and judges nothing for now.";
@@ -216,21 +205,25 @@ function renderMain() {
   $("overview").hidden = !overview;
   fill($("overview"), overview ? views.overview(listed()) : []);
   const clusters = state.topology?.clusters ?? [];
-  fill($("clusters"), overview ? clusters.map(cluster => views.cluster(cluster)) : []);
+  const own = clusters.filter(cluster => cluster.id === state.selected?.fleet.record["shard-cluster"]);
+  // An outage of another shard is this shard's applications' outage too, so it comes first.
+  const isOutage = own.some(cluster => cluster.verdict.tone === "bad") && state.selected.fleet.verdict.tone !== "bad";
+  const ownCards = own.map(cluster => views.cluster(cluster, state.selected.fleet.key));
+  fill($("clusters"), overview ? clusters.map(cluster => views.cluster(cluster)) : isOutage ? ownCards : []);
   $("fleet").hidden = !state.selected;
   if (!state.selected) return;
   const { fleet, group, history } = state.selected;
   fill($("heading"), views.heading(fleet));
-  fill($("verdict"), views.verdict(fleet));
-  fill($("problem-count"), [`Details of ${views.plural(fleet.problems.length, "problem")}`]);
-  fill($("problem-list"), views.problems(fleet));
-  $("problems").hidden = !fleet.problems.length;
+  fill($("verdict"), [views.verdict(fleet.verdict)]);
+  fill($("answers"), views.answers(fleet.verdict));
+  fill($("problems"), views.problems(fleet));
+  $("move").hidden = !fleet.move;
+  fill($("move"), fleet.move ? views.move(fleet) : []);
   fill($("picture"), views.picture(fleet));
   fill($("facts"), views.facts(fleet, group));
   $("front-ports").hidden = !fleet["front-ports"].count;
   fill($("front-ports"), views.frontPorts(fleet["front-ports"]));
-  fill($("cluster"), clusters.filter(cluster => cluster.id === fleet.record["shard-cluster"])
-    .map(cluster => views.cluster(cluster, fleet.key)));
+  fill($("cluster"), isOutage ? [] : ownCards);
   fill($("decisions"), views.decisions(history.decisions.slice(-state.decisions), fleet));
   $("more").hidden = history.decisions.length <= state.decisions;
   renderTimeline();
@@ -298,5 +291,6 @@ function poll() {
 document.addEventListener("visibilitychange", poll);
 setInterval(poll, pollMs);
 setInterval(() => state.selected?.history["last-failover"]?.outcome === "running" && renderTimeline(), 100);
+$("zone").textContent = views.zone();
 setTheme();
 poll();

@@ -8,32 +8,33 @@ export function h(tag, className, ...children) {
   return element;
 }
 
-// Each state and health has a tone: a colour and a shape.
+// Each health and outcome has a tone: a colour and a shape. Verdicts bring their own.
 const tones = {
-  "healthy": "good", "up": "good", "completed": "good",
-  "failing over": "busy", "running": "busy",
-  "degraded": "warn", "at risk": "warn", "unprotected": "warn", "paused": "warn", "not following": "warn", "aborted": "warn",
+  "up": "good", "completed": "good", "running": "busy", "not following": "warn", "aborted": "warn",
   "not answering": "bad", "down": "bad",
 };
 
 const sentenceCase = text => text.charAt(0).toUpperCase() + text.slice(1);
-const status = (word, extra = "") => h("span", `status ${tones[word]} ${extra}`, sentenceCase(word));
+const status = (word, tone = tones[word]) => h("span", `status ${tone}`, sentenceCase(word));
 const tag = (text, tone = "") => h("span", `tag ${tone}`, text);
 const whole = n => n.toLocaleString("en-US");
 const two = n => String(n).padStart(2, "0");
 
 export const plural = (n, one, many = one + "s") => `${whole(n)} ${n === 1 ? one : many}`;
 
-export function clock(ms) {
+// dated is a moment in the browser's time zone, to the second.
+export function dated(ms) {
   const t = new Date(ms);
-  return `${two(t.getHours())}:${two(t.getMinutes())}:${two(t.getSeconds())}`;
+  return `${t.getFullYear()}-${two(t.getMonth() + 1)}-${two(t.getDate())} ` +
+    `${two(t.getHours())}:${two(t.getMinutes())}:${two(t.getSeconds())}`;
 }
+
+export const zone = () => new Intl.DateTimeFormat("en", { timeZoneName: "short" }).formatToParts()
+  .find(part => part.type === "timeZoneName").value;
 
 function moment(ms) {
   const t = new Date(ms);
-  const day = t.toDateString() === new Date().toDateString() ? "" :
-    `${t.getFullYear()}-${two(t.getMonth() + 1)}-${two(t.getDate())} `;
-  const element = h("time", "", `${day}${clock(ms)}.${String(t.getMilliseconds()).padStart(3, "0")}`);
+  const element = h("time", "", `${dated(ms)}.${String(t.getMilliseconds()).padStart(3, "0")}`);
   element.dateTime = t.toISOString();
   return element;
 }
@@ -60,69 +61,53 @@ function plain(text) {
   return text.replace(" after set 0.0.0", "")
     .replace(/\b\d+\.[0-9a-f]{1,16}\.(\d+)\b(?![.:]\d)/g, (id, count) => id.length > 16 ? `#${count}` : id)
     .replace(/(?<![\w.-])(?:[0-9a-f]{40}|[0-9a-f]{16})(?![\w-]|\.\w)/g, name)
-    .replace(/: …$/, "");
+    .replace(/: …$/, "").replace("archive … ", "archive ");
 }
 
-export function listItem(fleet) {
-  return [h("span", `status ${tones[fleet.state]}`), h("bdi", "name", fleet.name),
-    h("span", fleet.state === "healthy" ? "unseen" : `word ${tones[fleet.state]}`, fleet.state)];
+export function listItem({ name, verdict: { tone, word } }) {
+  return [h("span", `status ${tone}`), h("bdi", "name", name),
+    h("span", tone === "good" ? "unseen" : `word ${tone}`, word)];
 }
 
-export function heading(fleet) {
-  return [h("h1", "", h("bdi", "", fleet.name)), status(fleet.state, "pill")];
+export function heading({ name, verdict: { tone, word } }) {
+  return [h("h1", "", h("bdi", "", name)), status(word, `${tone} pill`)];
 }
 
-const answering = list => list.filter(instance => instance.health === "up").length;
+export const verdict = ({ tone, sentence }) => h("p", `verdict ${tone}`, plain(sentence));
 
-// pause says who holds failovers back, and for how long.
-function pause(record) {
-  const seconds = Math.ceil(Number(record["pause-left-milliseconds"] ?? 0) / 1000);
-  const left = seconds < 120 ? `${seconds} s` : `${Math.round(seconds / 60)} min`;
-  const cause = record["paused-by"] === "budget" ? "because their budget is spent" : "by an operator";
-  return `Failovers are paused ${cause}${seconds ? `, and resume in ${left}` : ""}.`;
+const questions = { service: "Served now", survival: "Loss of a machine", restore: "Restore" };
+
+const remedy = (text, code) => h("p", "remedy", text && [h("b", "", "Remedy: "), `${text}. `], code && tag(code));
+
+export function answers(verdict) {
+  return Object.entries(questions).map(([field, question]) => {
+    const answer = verdict[field];
+    return h("div", field, h("dt", "", status(question, answer.tone)),
+      h("dd", "", h("bdi", "", plain(answer.text)), answer.remedy && remedy(answer.remedy)));
+  });
 }
 
-// judgement is the tone and the one sentence that says whether a failover could happen now, and why not.
-function judgement(fleet) {
-  const { record, primary, sentinels, replicas } = fleet;
-  const held = primary.health === "up" ? "warn" : "bad";
-  if (fleet.state === "failing over") {
-    const target = record["failover-target"];
-    return ["busy", `A failover${target ? ` to ${target}` : ""} is under way.`];
-  }
-  if (record["paused-by"]) return [held, pause(record)];
-  if (!fleet["failover-possible"]) {
-    const outage = primary.health === "up" ? "No" : "The primary does not answer, and no";
-    return [held, `${outage} failover is possible: ${plain(fleet.problems[0].summary)}.`];
-  }
-  if (primary.health !== "up") {
-    const reports = sentinels.filter(s => s["reports-down"]).length;
-    return ["bad", `The primary does not answer; ${reports} of the ${record.quorum} reports for a failover are in.`];
-  }
-  if (fleet["loss-risk"]) return ["warn", `Not ready for the loss of a machine: ${plain(fleet["loss-risk"])}.`];
-  const { troubled, count } = fleet["front-ports"];
-  if (troubled) {
-    return ["warn", `A failover is possible, but ${troubled} of ${plural(count, "front port")} cannot reach all of the fleet.`];
-  }
-  return [tones[fleet.state], `Ready to fail over, with ${answering(replicas)} of ${plural(replicas.length, "replica")} ` +
-    `and ${answering(sentinels)} of ${plural(sentinels.length, "sentinel")}.`];
-}
+const isOfMove = (fleet, problem) => fleet.move?.codes.includes(problem.code);
 
-export function verdict(fleet) {
-  const [tone, sentence] = judgement(fleet);
-  return [h("p", `verdict ${tone}`, sentence)];
-}
-
-// problems are the details behind the verdict. A finding that the verdict has quoted in full is not repeated.
+// problems puts an application that is cut off first, as the verdict does.
 export function problems(fleet) {
-  const [, sentence] = judgement(fleet);
-  return fleet.problems.map(problem => problemItem(problem, problem.findings.filter(text => !sentence.includes(plain(text)))));
+  const isOutage = problem => problem.code === "front-no-primary";
+  return fleet.problems.filter(problem => !isOfMove(fleet, problem))
+    .toSorted((a, b) => isOutage(b) - isOutage(a)).map(problemItem);
 }
 
-function problemItem(problem, findings) {
-  return h("li", "", findings.map(text => h("p", "", h("bdi", "", sentenceCase(plain(text))))),
-    h("p", "remedy", problem.remedy && [h("b", "", "Remedy: "), `${problem.remedy}. `],
-      problem.code && tag(problem.code)));
+function problemItem(problem) {
+  return h("li", "", problem.findings.map(text => h("p", "", h("bdi", "", sentenceCase(plain(text))))),
+    remedy(problem.remedy, problem.code));
+}
+
+// move leaves out the problem moving-in, whose remedy does not fit every stage.
+export function move(fleet) {
+  const { "old-server": address, tone, text, next } = fleet.move;
+  const own = fleet.problems.filter(problem => isOfMove(fleet, problem) && problem.code !== "moving-in");
+  return [h("h2", "", "Move", h("small", "", "from the old server ", h("span", "address", address))),
+    h("p", `verdict minor ${tone}`, text), h("ul", "troubles", own.map(problemItem)),
+    h("p", "remedy next", h("b", "", "Next: "), next)];
 }
 
 function link(fleet) {
@@ -140,17 +125,12 @@ const rangesShown = 4;
 export function cluster(cluster, key) {
   const shards = cluster.shards.map((shard, i) => ({ ...shard, tone: shard.serves ? `shard-${i % shardTones}` : "unserved" }));
   const isShown = shard => key === undefined || shard.key === key;
-  const unserved = slotCount - cluster["served-slots"];
-  const [tone, sentence] = unserved ?
-    [cluster.problems.length || shards.some(shard => !shard.serves) ? "bad" : "busy",
-      `${whole(unserved)} of ${whole(slotCount)} slots are moving or not served.`] :
-    [cluster.problems.length ? "warn" : "good", `All ${whole(slotCount)} slots are served.`];
   const bar = h("div", "track slots", shards.map(shard => shard.ranges.map(range => slotBar(shard, range, isShown(shard)))));
   Object.assign(bar, { role: "img", ariaLabel: "The slots by shard" });
   return h("section", "card cluster",
     h("h2", "", "Cluster", h("small", "", `${plural(shards.length, "shard")}, `, h("span", "address", cluster.id))),
-    h("p", `verdict ${tone}`, sentence),
-    cluster.problems.length > 0 && h("ul", "troubles", cluster.problems.map(problem => problemItem(problem, problem.findings))),
+    verdict(cluster.verdict), key === undefined && h("dl", "answers", answers(cluster.verdict)),
+    h("ul", "troubles", cluster.problems.map(problemItem)),
     bar, h("ul", "shards", shards.filter(isShown).map(shardRow)));
 }
 
@@ -173,17 +153,19 @@ function shardRow(shard) {
 
 // overview is a row for each primary. Primaries with the same verdict stand under it together.
 export function overview(fleets) {
-  const groups = Map.groupBy(fleets, fleet => judgement(fleet)[1]);
-  return [...groups].map(([sentence, group]) => {
-    const title = h("th", judgement(group[0])[0], sentence, h("small", "", plural(group.length, "primary", "primaries")));
+  const groups = Map.groupBy(fleets, ({ verdict }) => `${verdict.sentence} ${verdict.cause}`);
+  return [...groups.values()].map(group => {
+    const { tone, sentence, cause } = group[0].verdict;
+    const title = h("th", tone, plain(sentence), h("small", "", plural(group.length, "primary", "primaries")),
+      cause && h("p", "cause", plain(cause)));
     Object.assign(title, { colSpan: 4, scope: "rowgroup" });
     return h("tbody", "", h("tr", "", title), group.map(overviewRow));
   });
 }
 
 function overviewRow(fleet) {
-  return h("tr", "", h("td", "name", link(fleet)), h("td", "", status(fleet.state)), h("td", "address", fleet.primary.address),
-    h("td", "mode", "sync-set" in fleet.record ? "strict" : "asynchronous"));
+  return h("tr", "", h("td", "name", link(fleet)), h("td", "", status(fleet.verdict.word, fleet.verdict.tone)),
+    h("td", "address", fleet.primary.address), h("td", "mode", "sync-set" in fleet.record ? "strict" : "asynchronous"));
 }
 
 // node is an instance's box; wire is the look of its line to the primary.
@@ -203,7 +185,8 @@ export function picture(fleet) {
     r["in-sync"] && tag("in sync", "accent"),
     r.candidate && tag("chosen", "accent"), r.priority === 0 && tag("never promoted")));
   const lease = fleet.record["sync-lease"];
-  const primary = node(fleet.primary, "", lease && tag(`lease: ${lease}`, lease === "held" ? "accent" : "bad"));
+  const primary = node(fleet.primary, "", lease && tag(`lease: ${lease}`, lease === "held" ? "accent" : "bad"),
+    fleet.record["move-state"] === "following" && tag("old server", "accent"));
   const column = (kind, title, nodes) => h("div", `column ${kind} ${nodes.length ? "" : "bare"}`, h("h3", "", title),
     h("ul", "", nodes.length ? nodes : h("li", "node absent", "None is known")));
   return [column("sentinels", "Sentinels", sentinels), column("primary", "Primary", [primary]),
@@ -211,9 +194,10 @@ export function picture(fleet) {
 }
 
 export function frontPorts({ count, listed }) {
-  const box = port => h("li", `node ${port.code ? "warn" : "good"}`, h("div", "address", port.address),
+  const tone = ({ code }) => !code ? "good" : code === "front-no-primary" ? "bad" : "warn";
+  const box = port => h("li", `node ${tone(port)}`, h("div", "address", port.address),
     h("div", "details", h("span", "lag", sentenceCase(port.text)), port.clients > 0 && tag(plural(port.clients, "client")),
-      port.former && tag("before a reload"), port.code && tag(port.code, "warn")));
+      port.former && tag("before a reload"), port.code && tag(port.code, tone(port))));
   const shown = listed.length < count ? `${listed.length} of ` : "";
   return [h("h2", "", "Front ports", h("small", "", `${shown}${whole(count)} known to this sentinel`)),
     h("ul", "front-ports", listed.map(box))];
@@ -290,13 +274,19 @@ const decisionTones = {
   candidate: "accent", takeover: "accent", promoted: "good", end: "good", resume: "good",
 };
 
+// decisionWords replace the kinds whose names are the protocol's.
+const decisionWords = {
+  "odown": "down", "-odown": "up again", "remark": "warning", "open": "watch", "set": "in-sync set",
+  "doubtful-set": "doubtful set", "task-end": "task ends", "end": "completed", "abort": "aborted",
+};
+
 // decisions leaves out the remarks about problems that last: those stand with the verdict.
 export function decisions(all, fleet) {
   const list = all.filter(({ code }) => !code || !fleet.problems.some(problem => problem.code === code));
   if (!list.length) return [h("li", "none", "Nothing has been decided yet.")];
   return list.toReversed().map(decision => {
     const [text, items] = decision.problem ? [decision.problem, []] : evidence(decision);
-    return h("li", "", moment(decision["time-ms"]), tag(decision.what, decisionTones[decision.what]),
+    return h("li", "", moment(decision["time-ms"]), tag(decisionWords[decision.what] ?? decision.what, decisionTones[decision.what]),
       h("div", "", sentenceCase(plain(text)),
         items.length > 0 && h("ul", "evidence", items.map(item => h("li", "", plain(item))))));
   });
