@@ -93,19 +93,19 @@ func (c *cluster) judge() verdict {
 
 func (c *cluster) service() answer {
 	a, unserved := c.worst(func(v *verdict) answer { return v.Service }), slot.Count-c.Served
-	clause := thousands(unserved) + " of " + thousands(slot.Count) + " slots are not served"
+	slots := thousands(unserved) + " of " + thousands(slot.Count) + " slots"
 	switch {
 	case unserved == 0 && a.isTrouble():
 		return a
 	case unserved == 0:
 		return isHealthy.answer("all "+thousands(slot.Count)+" slots are served", "Every shard's primary serves.")
 	case a.isTrouble():
-		a.clause = clause
+		a.clause = slots + " are not served"
 		return a
 	case len(c.Problems) > 0:
-		return isRefusing.answer(clause, sentence(c.Problems[0].Summary))
+		return isRefusing.answer(slots+" are not known to be served", sentence(c.Problems[0].Summary))
 	}
-	return isMovingSlots.answer(clause+", or are moving", "The shards report a move of slots at different times.")
+	return isMovingSlots.answer(slots+" are moving or not served", "The shards report a move of slots at different times.")
 }
 
 // thousands writes a number below a million as the rest of the page does.

@@ -51,7 +51,7 @@ func (f *fleet) readiness() string {
 		f.replicasUp(), plural(len(f.Replicas), "replica", "replicas"),
 		f.sentinelsUp(), plural(len(f.Sentinels), "sentinel", "sentinels"))
 	if f.isTrial() {
-		text += " All servers are on one machine."
+		text += " On loopback, each server counts as a machine."
 	}
 	if !f.isStrict() {
 		text += " A failover may lose the last writes."

@@ -69,7 +69,8 @@ func following(v *views) {
 }
 
 func demoted(v *views) {
-	v.noQuorum = errors.New("NOQUORUM 3 usable Sentinels. Not enough: " + warning.PrimaryIsReplica.With("a:1", "x:1").String())
+	why := warning.PrimaryIsReplica.With("a:1", "x:1")
+	v.noQuorum = errors.New("NOQUORUM 3 usable Sentinels. Not enough: " + why.String())
 }
 
 func moved(old string) change { return set("move-from=old:1 move-state=moved move-old-server=" + old) }
@@ -239,7 +240,7 @@ func TestClusterIsAsWellAsItsWorstShard(t *testing.T) {
 		{[]change{archived, noLeader}, "", "warn", "but the cluster would not survive", "Shard two: No failover"},
 		{[]change{archived, cutOff}, "", "bad", "The applications at", "Shard two: 1 of 1"},
 		{[]change{archived, set("sync-lease=none")}, "", "bad", "16,284 of 16,384 slots", "Shard two: The primary holds no"},
-		{[]change{archived}, "101-16383", "busy", "or are moving", "The shards"},
+		{[]change{archived}, "101-16383", "busy", "slots are moving", "The shards"},
 	} {
 		second := shardOf("two", cmp.Or(c.ranges, "100-16383"), c.second...)
 		v := clustersOf([]fleet{shardOf("one", "0-99", archived), second})[0].Verdict

@@ -286,7 +286,8 @@ export function decisions(all, fleet) {
   if (!list.length) return [h("li", "none", "Nothing has been decided yet.")];
   return list.toReversed().map(decision => {
     const [text, items] = decision.problem ? [decision.problem, []] : evidence(decision);
-    return h("li", "", moment(decision["time-ms"]), tag(decisionWords[decision.what] ?? decision.what, decisionTones[decision.what]),
+    return h("li", "", moment(decision["time-ms"]),
+      tag(decisionWords[decision.what] ?? decision.what, decisionTones[decision.what]),
       h("div", "", sentenceCase(plain(text)),
         items.length > 0 && h("ul", "evidence", items.map(item => h("li", "", plain(item))))));
   });
