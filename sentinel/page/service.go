@@ -80,11 +80,10 @@ func (f *fleet) refusal() (why, remedy string) {
 			return own(p.Findings[0]), ""
 		}
 		// Another obstacle, such as a move or a pause, hides a refusal from the record, but not from CKQUORUM.
-		if !strings.Contains(f.noQuorum, "["+kind.Code+"]") {
-			continue
-		}
-		if parts := warning.Parse(own(f.noQuorum)); len(parts) > 0 {
-			return parts[0].Problem, parts[0].WithoutForce().Remedy
+		code := " [" + kind.Code + "]"
+		if before, _, found := strings.Cut(f.noQuorum, code); found {
+			parts := warning.Parse(own(before) + code)[0].WithoutForce()
+			return parts.Problem, parts.Remedy
 		}
 	}
 	// INFO has this field only under min-replicas-to-write, whose value a stock server does not show.

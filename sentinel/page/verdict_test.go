@@ -70,7 +70,8 @@ func following(v *views) {
 
 func demoted(v *views) {
 	why := warning.PrimaryIsReplica.With("a:1", "x:1")
-	v.noQuorum = errors.New("NOQUORUM 3 usable Sentinels. Not enough: " + why.String())
+	v.noQuorum = errors.New("NOQUORUM 3 usable Sentinels. Not enough: " + why.String() + ". Warning: " +
+		warning.MovingIn.With().String())
 }
 
 func moved(old string) change { return set("move-from=old:1 move-state=moved move-old-server=" + old) }
@@ -189,7 +190,8 @@ func TestAnswersSayOnlyWhatIsKnown(t *testing.T) {
 	if a := fleetWith(backedUp).Verdict.Restore; a.Tone != toneNone || !strings.Contains(a.Text, "3 h ago") {
 		t.Errorf("with only a backup: %+v", a)
 	}
-	if a := fleetWith(following, demoted).Verdict.Service; !strings.HasPrefix(a.Text, "Clients are sent to a:1") {
+	if a := fleetWith(following, demoted).Verdict.Service; a.Remedy != warning.PrimaryIsReplica.Remedy ||
+		a.Text != "Clients are sent to a:1, which is a replica of x:1." {
 		t.Errorf("by CKQUORUM: %+v", a)
 	}
 	if a := fleetWith(stopped).Verdict.Restore; a.Remedy == "" {
