@@ -41,6 +41,8 @@ type PrimaryLink struct {
 	// Unloadable names what the replica lacked to load the latest full sync, as returned by persist.Lacking. It is empty
 	// if nothing was lacking.
 	Unloadable string
+	// FailedSyncs is how many full syncs in a row have not led to a lasting link.
+	FailedSyncs int
 
 	// BufferBytes is how much of the stream is buffered while a dual-channel sync receives the snapshot, and BufferPeak is
 	// its highest value.

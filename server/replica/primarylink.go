@@ -39,6 +39,8 @@ type primaryLink struct {
 
 	link            *link.Link
 	hasSmallPackets bool
+	// forks is set if the primary that has last answered PSYNC is a Redis or a stock Valkey.
+	forks bool
 	// codecs lists the compression codecs that were offered on link.
 	codecs []string
 	// answer is the primary's reply to PSYNC.
@@ -152,6 +154,7 @@ func (f *primaryLink) connection() error {
 	}
 	answer, err := l.Ask(who)
 	if err == nil {
+		f.r.Storage.Hold(func() { f.forks = l.Offer().Key == "" }) // Only our servers make an offer.
 		err = f.answered(answer)
 	}
 	if err == nil && answer.Verdict == link.DualChannel { // The snapshot comes over a second connection.
@@ -333,6 +336,7 @@ func (f *primaryLink) disconnect(err error) error {
 		Corrupt:   errors.As(err, &corrupt) || errors.Is(err, errDiverged) || r.history.Halted(),
 		MayReturn: errors.Is(err, errDiverged) && r.Config.MinSyncReplicas == 0 && r.history.Voided(),
 		Silent:    errors.Is(err, link.ErrSilent),
+		Forks:     f.forks,
 	}
 	if cl := f.client; cl != nil {
 		f.client, lost.Followed = nil, true

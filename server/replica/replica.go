@@ -306,7 +306,7 @@ func (r *Replica) Link() *engine.PrimaryLink {
 		Host: f.address.Host, Port: f.address.Port, State: string(state), Up: state == core.Connected,
 		DownMs: downMs, Offset: 1, ReadOffset: 1,
 		Syncing: state == core.Sync, SyncTotal: f.copyBytes, SyncRead: f.copied.Load(), LastSyncMs: r.lastSyncMs,
-		Unloadable: r.unloadable,
+		Unloadable: r.unloadable, FailedSyncs: f.core.FailedSyncs(r.now()),
 	}
 	if c := f.catchUp; c != nil && p.Syncing {
 		p.CatchesUp, p.SyncTotal = true, c.Goal-c.From

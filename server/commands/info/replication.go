@@ -92,6 +92,9 @@ var replicaFields = []field{
 	copying("replica_copy_needs", func(r *reading) any {
 		return report.Unless(r.repl.Primary.Unloadable == "", r.repl.Primary.Unloadable)
 	}),
+	copying("replica_failed_copies", func(r *reading) any {
+		return report.Unless(r.repl.Primary.FailedSyncs < 2, r.repl.Primary.FailedSyncs)
+	}),
 	copying("slave_priority", func(r *reading) any {
 		if r.History.Incomplete() {
 			return 0 // Priority 0 keeps sentinels from promoting a replica with incomplete data automatically.

@@ -71,6 +71,10 @@ type Replica struct {
 	// copiedID: a restore begins another one, and needs a full sync from every healthy replica.
 	copies   int
 	copiedID string
+	// tookCopy is set if the current connection has begun a full sync.
+	tookCopy bool
+	// failedSyncs is the count of FailedSyncs. A snapshot of a new history resets it.
+	failedSyncs int
 	// streamAt is when the latest stream began.
 	streamAt time.Duration
 
@@ -178,14 +182,15 @@ func (r *Replica) answered(ev Answered) {
 		r.state = Sync
 		r.copy = ev.Place
 		r.copyAt = r.now
+		r.tookCopy = true
 		r.do(Take{})
 	}
 }
 
 // The time between the starts of two connection attempts. retryRefused applies if the primary refused the replica, or
 // full syncs fail repeatedly. retryServed applies if the link worked, and is short because the backlog may not keep the
-// missing bytes for long. Longer waits would spare the primary full syncs, but leave the replica without data after the
-// fault is fixed.
+// missing bytes for long. Longer waits leave the replica without data after the fault is fixed, so only backOff
+// adds any.
 const (
 	retryRefused = time.Second
 	retryServed  = 20 * time.Millisecond
@@ -204,7 +209,7 @@ func (r *Replica) lost(ev Lost) {
 	if r.isSteady(r.now) {
 		r.copies = 0
 	}
-	wait := retryRefused
+	wait, pause := retryRefused, r.backOff(ev)
 	switch {
 	case r.state == Sync, ev.Corrupt: // Either case costs the primary another full sync.
 		if !r.failed {
@@ -238,7 +243,8 @@ func (r *Replica) lost(ev Lost) {
 	} else if r.mayReturn && r.state == Sync {
 		r.warn("The repair has failed. This replica keeps its data, and returns to its primary's stream")
 		r.resumes, wait = true, 0
+		pause = 0
 	}
 	r.state = Connect
-	r.do(Retry{After: max(wait-(r.now-r.tried), 0)})
+	r.do(Retry{After: max(wait-(r.now-r.tried), pause)})
 }

@@ -56,6 +56,8 @@ type (
 		MayReturn bool
 		// Silent is set if the primary has timed out.
 		Silent bool
+		// Forks is set if the primary is a Redis or a stock Valkey.
+		Forks bool
 	}
 )
 

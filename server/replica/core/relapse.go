@@ -20,6 +20,7 @@ func (r *Replica) isSteady(now time.Duration) bool {
 func (r *Replica) countCopy() {
 	if r.copy.ID != r.copiedID {
 		r.copies, r.copiedID = 0, r.copy.ID
+		r.failedSyncs = 0
 	}
 	r.copies++
 }
