@@ -115,7 +115,7 @@ func (d *diagnosis) obstacle() warning.Warning {
 func (d *diagnosis) mistakes() (list []warning.Warning) {
 	f := d.fleet
 	list = append(setAside(f), d.move.warnings()...)
-	if f.Unresolved != "" {
+	if f.Unresolved != "" && !f.FollowsOld() {
 		list = append(list, warning.ReplicaByName.With(f.Name, strconv.Quote(f.Unresolved)))
 	}
 	if f.Standing.DiskSlow && f.Standing.InContact {

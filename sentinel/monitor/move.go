@@ -9,7 +9,6 @@ import (
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor/classify"
 	"valkey/sentinel/monitor/observe"
-	"valkey/sentinel/warning"
 )
 
 // oldHelloLasts is how long the hello of an old sentinel counts.
@@ -25,13 +24,16 @@ type move struct {
 	// announced is the last primary other than the fleet's that an old sentinel has named, and announcedAt is when.
 	announced   ledger.Addr
 	announcedAt time.Duration
+	// named is the primary in the last hello of an old sentinel, be it known here or not. usualName is the last one that
+	// was named while the fleet's primary served, and so is the old side's spelling of that.
+	named, usualName ledger.Addr
 }
 
 // set applies SENTINEL SET move-from.
 func (m *move) set(host, port string) error {
 	f := m.fleet
 	if strings.EqualFold(host, "no") && strings.EqualFold(port, "one") {
-		f.Config.MoveFrom = ledger.Addr{}
+		m.end()
 		return nil
 	}
 	n, err := strconv.ParseUint(port, 10, 16)
@@ -39,7 +41,26 @@ func (m *move) set(host, port string) error {
 		return ErrBadValue
 	}
 	f.Config.MoveFrom = ledger.Addr{Host: host, Port: int(n)}
+	f.ForgetRetired()
 	return nil
+}
+
+// end ends the move. An old server that still leads or follows the fleet is meant to be one of it, and any other is
+// retired.
+func (m *move) end() {
+	f := m.fleet
+	if f.IsMoving() && !f.FollowsOld() && (m.originState() != "linked" || !f.Replica(f.Config.MoveFrom).Answers()) {
+		f.Retire(f.Config.MoveFrom)
+	}
+	f.Config.MoveFrom = ledger.Addr{}
+}
+
+// isShown reports whether SENTINEL REPLICAS has the replica s. The fleet's servers follow with replica-announced no,
+// which is meant for the old sentinels alone, and the tasks have to find them. A hand-over by hand leaves them all so.
+func (m *move) isShown(s *observe.Server) bool {
+	f := m.fleet
+	isAnnounced := func(o *observe.Server) bool { return o.Announced && !o.Hidden && o.Informed() }
+	return s.Announced || f.IsMoving() && (f.FollowsOld() || !slices.ContainsFunc(f.Replicas, isAnnounced))
 }
 
 // overhear takes a hello that a server has delivered, and reports whether it is from an old sentinel. That may have
@@ -49,7 +70,13 @@ func (m *move) overhear(h observe.Hello) bool {
 	if !f.IsMoving() || h.Moving || h.ID == f.ID || f.Peer(h.ID) != nil || f.Standing.Has(h.ID) {
 		return false
 	}
-	m.heardAt = f.Now
+	if h.Primary != m.named {
+		f.LookUp(h.Primary.Host)
+	}
+	m.heardAt, m.named = f.Now, h.Primary
+	if f.Primary.Answers() && f.Primary.Role == observe.RolePrimary {
+		m.usualName = h.Primary
+	}
 	if s := f.Replica(h.Primary); s != nil && f.FollowsOld() {
 		m.announced, m.announcedAt = h.Primary, f.Now
 		s.InfoSent = 0
@@ -64,6 +91,7 @@ func (m *move) isRecent(at time.Duration) bool { return at != 0 && m.fleet.Now <
 func (m *move) update() {
 	f := m.fleet
 	if !f.IsMoving() {
+		m.keepRetiredOut()
 		return
 	}
 	if f.FollowsOld() && !f.Current().IsOrigin() && f.Accepts(f.Current().Addr.Host) {
@@ -73,6 +101,26 @@ func (m *move) update() {
 	if !f.Primary.IsOrigin() {
 		f.Inspect(f.Config.MoveFrom)
 	}
+	m.hideOld()
+}
+
+// keepRetiredOut hides the retired server, and forgets it once a server in strict mode has its address.
+func (m *move) keepRetiredOut() {
+	f := m.fleet
+	if _, ok := f.Retired(); !ok {
+		return
+	}
+	for s := range f.Servers {
+		if s.HasRetiredAddress() && s.MinSync > 0 {
+			f.ForgetRetired()
+			f.Do(Save{})
+		}
+	}
+	m.hideOld()
+}
+
+func (m *move) hideOld() {
+	f := m.fleet
 	for _, s := range f.Replicas {
 		if s.IsOld() && !s.Hidden {
 			s.Hidden = true
@@ -94,14 +142,17 @@ func (m *move) follow() {
 		copied = m.inspectUpstreams()
 	}
 	for _, s := range m.survey.Replicas {
-		mayLead := s.IsOld() || s.Server == m.survey.Successor()
+		isSuccessor := s.Server == m.survey.Successor()
+		mayLead := s.IsOld() || isSuccessor
 		if !mayLead || s.Role != observe.RolePrimary || !s.Informed() || s.Down() || s.Lineage == classify.None {
 			continue
 		}
 		// A replaced primary takes writes for a while, and late hellos still name it. It never continues the history.
 		continues := s.ForkOffset > 0 && (s.ReplID2 == f.Primary.ReplID || f.Primary.ReplID == "" || m.survey.Unproven)
 		isAnnounced := m.isRecent(m.announcedAt) && f.Same(m.announced, s.Addr)
-		if continues && (isAnnounced || !s.IsOld()) || slices.Contains(copied, s.Server) {
+		// Of two replicas that were promoted by hand, only the operator knows the right one.
+		isOnlyHeir := s.ByHand && len(m.oldServers(observe.RolePrimary)) == 1
+		if continues && (isAnnounced || isSuccessor || isOnlyHeir) || slices.Contains(copied, s.Server) {
 			f.Adopt(s.Server, f.Config.ConfigEpoch+1)
 			return
 		}
@@ -113,53 +164,9 @@ func (m *move) inspectUpstreams() (upstreams []*observe.Server) {
 	f := m.fleet
 	for _, s := range slices.Collect(f.Visible) {
 		isLinked := s.Role == observe.RoleReplica && s.LinkUp && s.InfoAsked >= f.MovedAt && !s.Down()
-		if isLinked && f.Accepts(s.Upstream.Host) && !f.Same(s.Upstream, f.Primary.Addr) {
-			upstreams = append(upstreams, f.Inspect(s.Upstream))
+		if a, ok := f.Watchable(s.Upstream); ok && isLinked && !f.Same(a, f.Primary.Addr) {
+			upstreams = append(upstreams, f.Inspect(a))
 		}
 	}
 	return upstreams
-}
-
-// originState says in a word what the old server does after the cut-over.
-func (m *move) originState() string {
-	f := m.fleet
-	switch s := f.Replica(f.Config.MoveFrom); {
-	case s == nil || s.Down() || s.InfoAt == 0 || s.InfoAsked < f.MovedAt:
-		return "unknown"
-	case s.Role == observe.RolePrimary:
-		return "writable"
-	case s.LinkUp && f.Includes(s.Upstream):
-		return "linked"
-	}
-	return "unlinked"
-}
-
-// warnings returns what may still split the two sides after the cut-over.
-func (m *move) warnings() (list []warning.Warning) {
-	f := m.fleet
-	if !f.IsMoving() || f.FollowsOld() || f.Failover() != nil {
-		return nil
-	}
-	if m.originState() == "writable" {
-		list = append(list, warning.OldServerWrites.With(f.Shown(f.Config.MoveFrom).String()))
-	}
-	if m.isRecent(m.heardAt) && m.heardAt > f.MovedAt {
-		list = append(list, warning.OldSentinels.With())
-	}
-	return list
-}
-
-// addTo adds the fields of a move to the primary's record.
-func (m *move) addTo(r *record) {
-	f := m.fleet
-	if !f.IsMoving() {
-		return
-	}
-	r.text("move-from", f.Shown(f.Config.MoveFrom).String())
-	if f.FollowsOld() {
-		r.text("move-state", "following")
-	} else {
-		r.text("move-state", "moved")
-		r.text("move-old-server", m.originState())
-	}
 }

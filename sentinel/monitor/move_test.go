@@ -84,6 +84,118 @@ func TestAHandOverByHandIsFollowed(t *testing.T) {
 	}
 }
 
+// promoted is the INFO of a replica that has become a primary.
+const promoted = "\r\nrole:master\r\nmaster_replid:h2\r\nmaster_replid2:h1\r\nsecond_repl_offset:9"
+
+func TestAPromotionByHandIsFollowed(t *testing.T) {
+	e, w := moving(t, "10.0.0.1")
+	e.end(serverA, "connection refused")
+	e.advance(time.Minute)
+	if got := e.field("move-old-replicas"); got != serverC {
+		t.Errorf("the old replicas are %q", got)
+	}
+	e.infos[serverC] += promoted
+	e.advance(2 * time.Second)
+	if got := w.fleet.Address().String(); got != serverC || !strings.Contains(e.field("warnings"), "[not-following]") {
+		t.Errorf("the primary is %s, and the warnings are %q", got, e.field("warnings"))
+	}
+	e.advance(6 * time.Second)
+	e.expect("[SLAVEOF 10.0.0.3 6379")
+}
+
+func TestAReplicaThatLeftEarlierIsOnlyNamed(t *testing.T) {
+	e, w := moving(t, "10.0.0.1")
+	e.infos[serverC] += promoted
+	e.advance(5 * time.Second)
+	e.end(serverA, "connection refused")
+	e.advance(time.Minute)
+	if got := w.fleet.Address().String(); got != serverA || e.field("move-other-primary") != serverC {
+		t.Errorf("the primary is %s, and the other one %q", got, e.field("move-other-primary"))
+	}
+}
+
+func TestTheOldSideMayUseNames(t *testing.T) {
+	e, w := moving(t, "10.0.0.1")
+	e.mon.world.Global.ResolveHostnames = false
+	const heir, hello = "10.0.0.4:6379", "redis9,26379,S7,1,m,redis4,6379,1"
+	e.live[heir], e.infos[heir] = "PONG", e.infos[serverC]+"\r\nrun_id:"+strings.Repeat("4", 40)
+	e.infos[serverA] += "\r\nslave2:ip=redis4,port=6379,state=online"
+	e.advance(10 * time.Second)
+	e.expect("resolve redis4")
+	if got := e.field("warnings"); !strings.Contains(got, "redis4:6379 (its name does not resolve)") {
+		t.Errorf("the warnings are %q", got)
+	}
+	e.step(Resolved{Host: "redis4", IP: "10.0.0.4"})
+	e.advance(3 * time.Second)
+	e.infos[heir] += promoted
+	e.overhear(serverB, hello)
+	if got := w.fleet.Address().String(); got != heir {
+		t.Errorf("the primary is %s", got)
+	}
+}
+
+func TestAnUnknownSuccessorIsNamed(t *testing.T) {
+	e, _ := moving(t, "10.0.0.1")
+	const usual = "10.0.9.7,26379,S7,0,m,redis1,6379,0"
+	e.overhear(serverB, usual)
+	e.end(serverA, "connection refused")
+	e.advance(time.Minute)
+	for _, c := range []struct{ hello, want string }{{usual, ""}, {"10.0.9.7,26379,S7,1,m,redis4,6379,1", "redis4:6379"}} {
+		e.overhear(serverB, c.hello)
+		if got := e.field("move-other-primary"); got != c.want {
+			t.Errorf("after %q the other primary is %q", c.hello, got)
+		}
+	}
+}
+
+func TestUnannouncedServersAreShownInAMove(t *testing.T) {
+	for from, want := range map[string]int{"10.0.0.1": 1, "10.0.0.3": 1, "no": 0} {
+		e, _ := moving(t, "10.0.0.1")
+		e.overhear(serverA, oldHello)
+		if !strings.Contains(e.field("warnings"), "[announced-to-old]") {
+			t.Error("an announced server goes unnoticed")
+		}
+		e.infos[serverA] += ourInfo
+		e.infos[serverB] += "\r\nreplica_announced:0"
+		e.infos[serverC] += "\r\nreplica_announced:0"
+		e.advance(2 * time.Second)
+		port := map[bool]string{false: "6379", true: "one"}[from == "no"]
+		e.step(SetPrimary{Name: "m", Options: []Option{{Name: "move-from", Value: from, Value2: port}}})
+		if rows, _ := e.mon.Replicas("m"); len(rows) != want {
+			t.Errorf("with move-from %s, %d replicas are shown", from, len(rows))
+		}
+	}
+}
+
+func TestTheOldServerAfterTheEndOfTheMove(t *testing.T) {
+	const strict = "\r\nmin_sync_replicas:1"
+	for name, c := range map[string]struct {
+		isStopped   bool
+		fleet, back string
+		listed      int
+		isKnown     bool
+	}{
+		"it boots again":         {true, strict, "", 1, true},
+		"it was kept on purpose": {false, strict, "", 2, false},
+		"going back by hand":     {true, "", "", 2, true},
+		"its address is reused":  {true, strict, ourInfo + strict, 2, false},
+	} {
+		e, w := moving(t, "10.0.0.3")
+		e.infos[serverB] += c.fleet
+		if c.isStopped {
+			e.end(serverC, "connection refused")
+		}
+		e.step(SetPrimary{Name: "m", Options: []Option{{Name: "move-from", Value: "no", Value2: "one"}}})
+		e.advance(time.Minute)
+		e.live[serverC], e.infos[serverC] = "PONG", e.infos[serverC]+c.back
+		e.advance(time.Minute)
+		isWarned := strings.Contains(e.field("warnings"), "[old-server-back]")
+		if n := len(w.fleet.Listed()); n != c.listed || isWarned != (n == 1) || (e.field("moved-from") != "") != c.isKnown {
+			t.Errorf("%s: %d are listed, warned is %t, and moved-from %q", name, n, isWarned, e.field("moved-from"))
+		}
+	}
+}
+
 func TestTheOldServerAfterTheCutOver(t *testing.T) {
 	for info, c := range map[string]struct {
 		state     string

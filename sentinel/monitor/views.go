@@ -46,11 +46,11 @@ func (m *Monitor) Holds(name string) (holds, ok bool) {
 // Record returns the fields of the reply to SENTINEL PRIMARY.
 func (m *Monitor) Record(name string) ([]Field, bool) { return view(m, name, (*watch).primaryRecord) }
 
-// Replicas returns the records for SENTINEL REPLICAS. It leaves out replicas with replica-announced no.
+// Replicas returns the records for SENTINEL REPLICAS. Outside a move it leaves out those with replica-announced no.
 func (m *Monitor) Replicas(name string) ([][]Field, bool) {
 	return view(m, name, func(w *watch) (out [][]Field) {
 		for _, s := range w.fleet.Listed() {
-			if s.Announced {
+			if w.move.isShown(s) {
 				out = append(out, w.replicaRecord(s))
 			}
 		}

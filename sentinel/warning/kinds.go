@@ -326,6 +326,19 @@ var (
 		"do not reach the fleet", "end them with the task cut-over, and save them before any go-back")
 	OldSentinels = declare(warns, "old-sentinels", "sentinels of the old server are running, and may promote a second "+
 		"primary", "stop and disable them, or send them SENTINEL REMOVE")
+	OtherOldPrimary = declare(warns, "other-old-primary", "the old side has a primary that the fleet does not follow: "+
+		"<address>", "stop it, or if it is the right one, point the former primary at it by REPLICAOF; if that is down, "+
+		"point one of the fleet's servers at it")
+	NotFollowing = declare(warns, "not-following", "servers do not follow the old primary, so their copy ages: <servers>",
+		"the sentinels correct that while the old primary answers; if it lasts, send them REPLICAOF")
+	OldReplicaUnseen = declare(warns, "old-replica-unseen", "the fleet could not follow a failover to a replica of the "+
+		"old server: <replicas and causes>", "have its name resolve on the fleet's machines, open its port to them, and "+
+		"give it the old primary's password")
+	AnnouncedToOld = declare(warns, "announced-to-old", "the old server's sentinels send their readers to <servers>, "+
+		"which lack the old server's users", "run the playbook, or set replica-announced no there until the cut-over")
+	OldServerBack = declare(warns, "old-server-back", "the old server <address> runs again after the end of the move, "+
+		"and is kept out", "stop and disable it; to have it as a replica, send each sentinel SENTINEL SET <name> "+
+		"rename-command MOVED-FROM MOVED-FROM")
 	MoveRehearsal = declare(warns, "move-rehearsal", "<task> would fail or strand an application: <cause>", "<remedy>")
 )
 
@@ -363,6 +376,7 @@ func Kinds() []*Kind {
 		ShardUnserved, ShardUnprotected, SlotsUnowned, SlotsContested, SlotsUnsettled, SlotsSuperseded,
 		ShardMisconfigured, BusGap, ShardUnwatched, OtherShard,
 		SetAside, CannotSetAside, ArchiveTrouble, MovingIn, OldServerWrites, OldSentinels, MoveRehearsal,
+		OtherOldPrimary, NotFollowing, OldReplicaUnseen, AnnouncedToOld, OldServerBack,
 		CertificateExpires, CertificateExpired, CannotLoad, OtherSettings, StaleLogin, ZoneRisk, NoNewLinks,
 		FewReplicas, PromotionRenamed, PromotionDenied, RehearsalFailed, WouldRefuseWrites, NeededReplica, MachineRisk,
 		OutOfSync,

@@ -18,6 +18,7 @@ import (
 //	a replica has turned primary              after four publish periods, as in stock Sentinel
 //	a replica follows another server,
 //	or is stuck in a FAILOVER command         after failover-timeout
+//	a move's old side has left a replica      after two publish periods
 //	a late order has demoted the primary      after a second
 //
 // Every member that is in contact with the group makes corrections, each after the group has confirmed that no newer
@@ -98,10 +99,20 @@ func (c *Corrector) needs(s *classify.Server) string {
 			return "+convert-to-slave"
 		}
 	case s.InFailover && lasted(s.FailoverSince, f.Config.FailoverTimeout),
-		!s.InFailover && !s.Follows && lasted(s.UpstreamSince, f.Config.FailoverTimeout):
+		!s.InFailover && !s.Follows && lasted(s.UpstreamSince, c.upstreamPatience(s)):
 		return "+fix-slave-config"
 	}
 	return ""
+}
+
+// upstreamPatience is how long s may follow another server than the primary. In a move, the old side's failover may
+// leave it behind for good: an operator forgets it, and the old sentinels may be unable to log in to it.
+func (c *Corrector) upstreamPatience(s *classify.Server) time.Duration {
+	f := c.Judge.Fleet
+	if f.FollowsOld() && (!s.LinkUp && !s.Syncing || f.Same(s.Upstream, f.Previous)) {
+		return min(f.Config.FailoverTimeout, 2*f.Timings.PublishPeriod)
+	}
+	return f.Config.FailoverTimeout
 }
 
 // correct tells s to follow the agreed primary. While rival sentinels outside the Raft group are in charge, only a

@@ -20,8 +20,12 @@ func (f *Fleet) discover(previous time.Duration) {
 		f.LogRarely(warning.ReplicaIgnored.With(fault))
 	}
 	f.Unresolved = ""
-	for _, a := range f.Primary.Downstream {
-		if f.Replica(a) == nil && !f.Accepts(a.Host) {
+	for _, listed := range f.Primary.Downstream {
+		if !f.Accepts(listed.Host) {
+			f.LookUp(listed.Host)
+		}
+		a, ok := f.Watchable(listed)
+		if !ok && f.Replica(a) == nil {
 			f.Unresolved = a.Host
 			continue
 		}

@@ -1,6 +1,10 @@
 package observe
 
-import "valkey/sentinel/ledger"
+import (
+	"valkey/internal/hosts"
+	"valkey/sentinel/ledger"
+	"valkey/sentinel/monitor/env"
+)
 
 // In a move, a fleet takes over from an old server of Redis or Valkey, which may have replicas and sentinels of its
 // own. Both sides share a replication stream, and nothing else. An old server is hidden unless it is the primary, and
@@ -23,15 +27,34 @@ func (s *Server) IsOrigin() bool {
 
 // IsOld reports whether s belongs to the side that the fleet moves from.
 func (s *Server) IsOld() bool {
-	return s.IsOrigin() || s.Fleet.IsMoving() && s.InfoAt != 0 && !s.KnowsEpochs
+	return s.IsOrigin() || s.Fleet.IsMoving() && s.InfoAt != 0 && !s.KnowsEpochs || s.IsRetired()
 }
 
 // mayBeOld is like IsOld, but includes a server that has yet to say what it is.
 func (s *Server) mayBeOld() bool { return s.IsOld() || s.Fleet.IsMoving() && s.InfoAt == 0 }
 
 // MattersToMove reports whether a move needs the hidden server s to stay watched. It may turn out to be the fleet's, or
-// become the old side's primary.
+// become the old side's primary, or serve old data.
 func (s *Server) MattersToMove() bool {
 	f := s.Fleet
-	return s.IsOrigin() || f.IsMoving() && s.ListedAt >= f.Primary.InfoAt || f.FollowsOld() && !s.Down()
+	isListed := s.ListedAt >= f.Primary.InfoAt
+	return s.IsOrigin() || isListed && (f.IsMoving() || s.IsRetired()) ||
+		!s.Down() && (f.FollowsOld() || f.IsMoving() && s.IsOld())
+}
+
+// LookUp resolves host if it is a name that matters here. The old side of a move may use names, whatever
+// resolve-hostnames says for the fleet.
+func (f *Fleet) LookUp(host string) {
+	if hosts.IsName(host) && (f.Global.ResolveHostnames || f.IsMoving()) {
+		f.Do(env.Resolve{Host: host})
+	}
+}
+
+// Watchable returns a in a form that the configuration file accepts. During a move that may be the IP address which
+// LookUp has found for it.
+func (f *Fleet) Watchable(a ledger.Addr) (ledger.Addr, bool) {
+	if ip := f.Hosts[a.Host]; ip != "" && f.IsMoving() && !f.Accepts(a.Host) {
+		a.Host = ip
+	}
+	return a, f.Accepts(a.Host)
 }

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"valkey/internal/hosts"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor/env"
 	"valkey/sentinel/warning"
@@ -316,8 +315,8 @@ func (s *Server) sawUpstream(before *Info) {
 	if before.Role != RoleReplica || !f.Same(s.Upstream, before.Upstream) {
 		s.UpstreamSince = f.Now
 	}
-	if f.Global.ResolveHostnames && hosts.IsName(host) && !strings.EqualFold(host, f.Address().Host) {
-		f.Do(env.Resolve{Host: host}) // The host may be another name for the fleet's primary.
+	if !strings.EqualFold(host, f.Address().Host) {
+		f.LookUp(host) // The host may be another name for the fleet's primary.
 	}
 }
 
