@@ -86,11 +86,15 @@ func (v *survey) checkServers(p *promise) {
 			continue
 		}
 		asked++
+		name := s.record.Addr()
+		if FollowsOld(s.record) {
+			name, asked = "the old server "+name, asked+1 // Its settings are not the fleet's, so it is always named.
+		}
 		if s.info.Int("min_sync_replicas") == 0 {
-			asynchronous = append(asynchronous, s.record.Addr())
+			asynchronous = append(asynchronous, name)
 		}
 		if s.info["aof_enabled"] != "1" {
-			withoutAOF = append(withoutAOF, s.record.Addr())
+			withoutAOF = append(withoutAOF, name)
 		}
 	}
 	p.lack("min-sync-replicas", asynchronous, asked)

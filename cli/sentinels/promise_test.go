@@ -27,6 +27,26 @@ func wholeFleet() *survey {
 
 func list(elems ...resp.Value) resp.Value { return resp.Value{Kind: resp.KindArray, Elems: elems} }
 
+func TestPromiseNamesTheOldServer(t *testing.T) {
+	v := wholeFleet()
+	v.servers[0].record["move-state"], v.servers[0].info["aof_enabled"] = "following", "0"
+	for _, s := range v.servers[1:] {
+		s.record["slave-priority"] = "0"
+	}
+	if got := v.promise().String(); !strings.Contains(got, "appendonly on the old server a:1") {
+		t.Errorf("the promise is %q", got)
+	}
+}
+
+func TestDeadIsNotAdvisedBesideAnotherPrimary(t *testing.T) {
+	for other, want := range map[string]bool{"": true, "b:1": false} {
+		primary := Row{"move-from": "a:1", "move-state": "following", "flags": "s_down", "move-other-primary": other}
+		if got := moveOf(primary).String(); strings.Contains(got, "--dead") != want {
+			t.Errorf("beside %q, status says %q", other, got)
+		}
+	}
+}
+
 func TestPromiseNamesWhatIsMissing(t *testing.T) {
 	const timer = "recover-within-milliseconds"
 	for _, c := range []struct {

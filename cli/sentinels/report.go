@@ -101,6 +101,9 @@ func (k *knowledge) report(w io.Writer) (err error) {
 			r.Primaries[i].Promise = new(fleet.promise())
 			r.Primaries[i].Returning = fleet.returning()
 			r.Primaries[i].Archives = fleet.servers[0].info.Archives()
+			if m := r.Primaries[i].Move; m != nil {
+				m.Frozen = k.group.frozenServers(fleet.primary)
+			}
 		}
 	}
 	return json.NewEncoder(w).Encode(r)

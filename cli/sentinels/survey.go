@@ -100,12 +100,7 @@ func (k *knowledge) saySurveys(w io.Writer, primaries []Row) error {
 	all, err := k.surveys(primaries)
 	for _, fleet := range all {
 		name, p := fleet.primary["name"], fleet.promise()
-		if m := moveOf(fleet.primary); m != nil {
-			fmt.Fprintf(w, "%s: %s\n", name, m)
-		}
-		if HasMoved(fleet.primary) && fleet.primary.Int("min-sync-replicas") == 0 {
-			fmt.Fprintf(w, "%s: if cut-over or go-back was interrupted, run it again\n", name)
-		}
+		k.sayMove(w, fleet)
 		fmt.Fprintf(w, "%s: %s\n", name, p)
 		if p.LongCommand != nil {
 			fmt.Fprintf(w, "%s: warning: %s\n", name, p.LongCommand)

@@ -85,13 +85,13 @@ func (f *fleet) checkReplica(n *remote.Node) error {
 		behind := p.Int("master_repl_offset") - n.Info.Int("slave_repl_offset")
 		switch {
 		case n.Info["loading"] == "1", n.Info["master_sync_in_progress"] == "1":
-			return errLoading(n) // A former primary learns its new role only afterwards.
+			return withSyncFailure(errLoading(n), n) // A former primary learns its new role only afterwards.
 		case n.Info["role"] == "master":
 			return fmt.Errorf("%s is a primary beside %s", n, f.primary.Target.Address())
 		case n.Info["master_link_status"] != "up" && len(f.primary.Followers()) < len(p.Replicas()):
-			return retry.Busy(fmt.Errorf("%s waits for a full sync", n))
+			return withSyncFailure(retry.Busy(fmt.Errorf("%s waits for a full sync", n)), n)
 		case n.Info["master_link_status"] != "up", n.Info["master_replid"] != p["master_replid"]:
-			return fmt.Errorf("%s %w", n, errUnlinked)
+			return withSyncFailure(fmt.Errorf("%s %w", n, errUnlinked), n)
 		case behind <= 0:
 			return nil
 		case time.Now().After(end) && isCutOff(n):
@@ -100,6 +100,18 @@ func (f *fleet) checkReplica(n *remote.Node) error {
 			return fmt.Errorf("%s is %d bytes behind the primary", n, behind)
 		}
 	}
+}
+
+// withSyncFailure appends to err why the earlier full syncs of replica n have failed, if any have.
+func withSyncFailure(err error, n *remote.Node) error {
+	switch needs, failed := n.Info["replica_copy_needs"], n.Info.Int("replica_failed_copies"); {
+	case needs != "":
+		return fmt.Errorf("%w. It has refused a full sync because of its %s; its log has the details", err, needs)
+	case failed > 0:
+		return fmt.Errorf("%w. Its last %d full syncs were in vain; the usual cause is the primary's "+
+			"client-output-buffer-limit for replicas, and the logs of both have the error", err, failed)
+	}
+	return err
 }
 
 // isCutOff reports whether a lagging replica receives nothing from its primary. The link status alone does not tell: if
@@ -118,14 +130,17 @@ func (f *fleet) withRemedy(err error, n *remote.Node) error {
 }
 
 // addUnlisted adds to f the replicas that the primary lists but the sentinels do not: new ones, and those with
-// replica-announced no. During a move it adds none, since the sentinels leave the old servers out on purpose.
+// replica-announced no. It does not add the old servers of a move, which the sentinels leave out on purpose.
 func addUnlisted(d *directory, f *fleet) error {
 	rows := d.withoutAbsent(f.primary.Followers())
-	if len(rows) <= len(f.replicas) || f.record["move-from"] != "" {
+	if len(rows) <= len(f.replicas) || sentinels.FollowsOld(f.record) {
 		return nil
 	}
 	for _, row := range rows {
 		n := d.server(row)
+		if f.mayBeOld(d, n) {
+			continue
+		}
 		if err := f.checkReplica(n); err != nil {
 			return err
 		}
@@ -134,6 +149,27 @@ func addUnlisted(d *directory, f *fleet) error {
 		}
 	}
 	return nil
+}
+
+// mayBeOld reports whether the primary's replica n may be an old server, after a cut-over or the end of the move.
+func (f *fleet) mayBeOld(d *directory, n *remote.Node) bool {
+	isStrict := f.primary.Info.Int("min_sync_replicas") > 0
+	address := f.record["move-from"]
+	if isStrict {
+		address = cmp.Or(address, f.record["moved-from"])
+	}
+	old, err := d.serverAt(address)
+	switch {
+	case err != nil:
+		return false
+	case n == old, n.Refresh() != nil:
+		return true
+	case n.Info.Int("min_sync_replicas") > 0:
+		return false
+	case sentinels.HasMoved(f.record) && n.Info["fencing_epoch"] == "":
+		return true
+	}
+	return old.Refresh() == nil && old.Info["run_id"] == n.Info["run_id"] // It may announce another address.
 }
 
 // checkStrict fails if a strict primary has no lease, or does not commit within catchUpMax the offset in its last INFO.

@@ -75,7 +75,18 @@ func (a *automation) waitHealthy(ctx context.Context) (result string, err error)
 		result = "All shards of " + within.String() + " are healthy."
 		return within.cluster.checkOwners()
 	})
+	if err != nil && !retry.IsFinal(err) && ctx.Err() == nil {
+		err = a.withWarnings(err)
+	}
 	return result, err
+}
+
+// withWarnings appends the sentinels' warnings to err. A health check finds only the symptom, and they know the cause.
+func (a *automation) withWarnings(err error) error {
+	if f, failure := a.dir.locate(a.name); failure == nil && f.record["warnings"] != "" {
+		return fmt.Errorf("%w. The sentinels warn: %s", err, f.record["warnings"])
+	}
+	return err
 }
 
 // checkWhole surveys the fleet. It also requires that a failover is possible, and that every sentinel knows all the
@@ -126,7 +137,7 @@ func (a *automation) checkKnowsAll(s *remote.Node) error {
 			continue
 		}
 		if err := (witnesses{v}).checkCandidate(n.Info["run_id"]); err != nil {
-			return fmt.Errorf("%s: %w", n, err)
+			return withSyncFailure(fmt.Errorf("%s: %w", n, err), n)
 		}
 	}
 	return remote.Each(a.dir.sentinels, func(peer *remote.Node) error {
