@@ -4,7 +4,11 @@ package installed
 
 import (
 	"slices"
+	"strings"
 	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
 )
 
 // startOldServer starts a single server without a password, on another port than the fleet's.
@@ -38,6 +42,31 @@ func TestRoleChecksTheOldServer(t *testing.T) {
 	s.hosts[0].want("ls /etc/valkey", "")
 }
 
+func TestRoleRepairsAFailedFirstSync(t *testing.T) {
+	s := newSite(t)
+	s.vars.ExactlyOnce = true
+	old := s.startOldServer("--protected-mode no --databases 32 --loadmodule json")
+	old.run(oldCLI + "-n 20 JSON.SET order . 1")
+	out, err := s.play()
+	if err == nil {
+		t.Fatal("the first run succeeds")
+	}
+	wantTexts(t, summary(out), "put databases: 32 into valkey_config", "add json to valkey_modules")
+	old.want(oldCLI+"INFO stats | grep -o 'sync_full:[0-9]*'", "sync_full:0")
+
+	s.vars.Modules = []string{"json"}
+	s.refuses("because of its databases", "-e", "valkey_move_force=true", "-e", "valkey_wait_seconds=20")
+	s.vars.Config = map[string]string{"databases": "32"}
+	s.apply("the corrected run", true)
+	s.wantOnAll("[slave "+old.address+" 7000 connected", "role")
+
+	for _, h := range s.hosts {
+		s.ask(h, "config", "set", "replica-announced", "yes")
+	}
+	s.apply("a run on servers that an earlier role has installed", true)
+	s.wantOnAll("[replica-announced no]", "config", "get", "replica-announced")
+}
+
 func TestRoleMovesIn(t *testing.T) {
 	s := newSite(t)
 	s.vars.ExactlyOnce = true
@@ -58,12 +87,14 @@ func TestRoleMovesIn(t *testing.T) {
 		s.wantOnAll("[slave "+old.address+" 7000 connected", "role")
 		s.wantOnAll("[replica-priority 0]", "config", "get", "replica-priority")
 		s.wantOnAll("[min-sync-replicas 0]", "config", "get", "min-sync-replicas")
+		s.wantOnAll("[replica-announced no]", "config", "get", "replica-announced")
 	}
 	cutOver := func() {
 		s.task("cut-over --yes")
 		s.apply("a run after the cut-over", true)
 		s.wantOnAll("[replica-priority 50]", "config", "get", "replica-priority")
 		s.wantOnAll("[min-sync-replicas 1]", "config", "get", "min-sync-replicas")
+		s.wantOnAll("[replica-announced yes]", "config", "get", "replica-announced")
 	}
 	s.apply("the first run", true)
 	replace("before the cut-over")
@@ -72,6 +103,8 @@ func TestRoleMovesIn(t *testing.T) {
 	s.refuses("passwords cannot change", "-e", "valkey_password=other")
 	cutOver()
 	s.task("go-back --yes")
+	_, err := s.play() // It hides the servers if the task has not.
+	noError(t, err)
 	wantFollowing()
 	cutOver()
 
@@ -84,4 +117,29 @@ func TestRoleMovesIn(t *testing.T) {
 	s.hosts[0].want("grep -c move-from /etc/valkey/sentinel.conf || true", "0")
 	s.refuses("only to a new fleet", "-e", "valkey_move_from="+from)
 	wantTexts(t, s.ask(s.hosts[s.primary()], "get", "order"), "paid")
+
+	s.wantOnAll("moved-from "+from, "sentinel", "master", "mymaster")
+	old.run("systemd-run --unit again -p Type=notify valkey-server --supervised systemd --dir /var/lib --port 7000 " +
+		"--protected-mode no")
+	primary := s.hosts[s.primary()].address
+	askOnce(t, &redis.Options{Addr: from}, "config", "set", "primaryauth", s.password)
+	old.run(oldCLI + "REPLICAOF " + primary + " 6379")
+	await(t, time.Minute, "the old server is noticed", func() bool {
+		return strings.Contains(s.ask(s.hosts[0], "sentinel", "master", "mymaster"), "[old-server-back]")
+	})
+	s.wantOnAll("num-slaves 2", "sentinel", "master", "mymaster")
+	s.apply("a run beside the old server", false)
+}
+
+func TestRoleArchivesFromTheCutOver(t *testing.T) {
+	s := newSite(t)
+	s.vars.ExactlyOnce, s.vars.Archive = true, "/var/lib/archive"
+	old := s.startOldServer("--protected-mode no")
+	s.apply("the first run", true)
+	s.apply("a run while the fleet follows", false)
+	old.want(oldCLI+"INFO stats | grep -o 'sync_full:[0-9]*'", "sync_full:3")
+	s.task("cut-over --yes")
+	await(t, 2*time.Minute, "the archive begins", func() bool {
+		return strings.Contains(s.ask(s.hosts[s.primary()], "info", "replication"), "archive_newest_time:1")
+	})
 }

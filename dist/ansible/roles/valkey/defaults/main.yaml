@@ -28,6 +28,8 @@ valkey_modules: []
 # HOST:PORT of a running Redis or Valkey, which a new fleet follows until the task cut-over. It needs
 # valkey_exactly_once, and that server's password as valkey_password. Remove it once the old server is stopped for good.
 valkey_move_from: ""
+# Follows the old server although the first run expects its full sync to fail: give it with -e.
+valkey_move_force: false
 
 # TLS on both ports, in place of plain text. The files are on the control machine, and may be in a vault. A
 # certificate serves both ends of a connection; set the last two for each host if each has its own.

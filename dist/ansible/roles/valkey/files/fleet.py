@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import shutil
 import subprocess
 import tempfile
@@ -63,20 +64,31 @@ class Fleet:
     def cli_variables(self):
         return {"VALKEYCLI_AUTH": self.passwords["server"], "VALKEYCLI_SENTINEL_AUTH": self.passwords["sentinel"]}
 
-    def ask(self, service, *words, tls_options=None, address=None):
+    def send(self, service, words, tls_options=None, address=None):
         """Sends a command, by default to this machine. It goes by standard input, as a value may be a secret."""
         address = address or self.own
         command = [CLI, "-2", "--json", "-h", address, "-p", str(self.ports[service]),
                    *(tls_options or self.tls_options())]
         login = {"VALKEYCLI_AUTH": self.passwords[service]} if self.passwords[service] else {}
         try:
-            done = subprocess.run(command, input=" ".join(map(quote, words)) + "\n", capture_output=True, text=True,
-                                  env=login, timeout=ANSWER_SECONDS, check=False)
-            return json.loads(done.stdout, strict=False)
+            return subprocess.run(command, input=" ".join(map(quote, words)) + "\n", capture_output=True, text=True,
+                                  errors="replace", env=login, timeout=ANSWER_SECONDS, check=False)
         except subprocess.TimeoutExpired:
             raise Refused(f"the {service} at {address} does not answer") from None
+
+    def ask(self, service, *words, tls_options=None, address=None):
+        done = self.send(service, words, tls_options, address)
+        try:
+            return json.loads(done.stdout, strict=False)
         except json.JSONDecodeError:
-            raise Refused(f"the {service} at {address}: {done.stdout}{done.stderr}") from None
+            raise Refused(f"the {service} at {address or self.own}: {done.stdout}{done.stderr}") from None
+
+    def own_info(self):
+        """Returns the fields of this machine's server, or none if it refuses. valkey-cli prints INFO as plain text."""
+        try:
+            return dict(re.findall(r"^(\w+):(.*)$", self.send("server", ["INFO"]).stdout, re.MULTILINE))
+        except Refused:
+            return {}
 
     def answers(self, service, tls_options=None):
         try:

@@ -4,6 +4,7 @@ import contextlib
 import re
 
 from addresses import endpoint, is_name, resolve, resolve_list, split_endpoint
+from firstsync import FirstSync
 from fleet import Refused
 from oldserver import OldServer
 from system import Failure, is_running
@@ -11,10 +12,14 @@ from system import Failure, is_running
 # The record's key for the variable. The sentinels' own line changes when the old fleet fails over.
 RECORDED = "move from"
 PORT = 6379
-# With these, no server is promoted, and none waits for strict mode.
-FOLLOWING = {"min-sync-replicas": "0", "min-replicas-to-write": "0", "replica-priority": "0"}
+# The record's key for a server that the role has hidden from the old sentinels' clients.
+HIDDEN = "move hides"
+ANNOUNCED = "replica-announced"
+# With these, no server is promoted, none waits for strict mode, and the old sentinels name none to their clients.
+FOLLOWING = {"min-sync-replicas": "0", "min-replicas-to-write": "0", "replica-priority": "0", ANNOUNCED: "no"}
 # What cut-over leaves. None is the directive's default.
-CUT_OVER = {"min-sync-replicas": "1", "min-replicas-to-write": "0", "replica-priority": None, "slave-priority": None}
+CUT_OVER = {"min-sync-replicas": "1", "min-replicas-to-write": "0", "replica-priority": None, "slave-priority": None,
+            ANNOUNCED: None}
 
 
 def parse(variable):
@@ -38,9 +43,13 @@ class Move:
         self.wanted = parse(variable)
         self.by_name = by_name
         self.key = f"sentinel move-from {fleet.name}"
+        # Sentinels keep the address of a former old server in this line, which every release accepts.
+        self.retired_key = f"sentinel rename-command {fleet.name} MOVED-FROM"
         self.following = RECORDED in record and "sentinel" in files and self.finds_following()
         # For new files: the old server's host and port, and whether a login there has to name the user.
         self.source, self.names_user = None, False
+        # Also for new files: the old server of a move that has ended.
+        self.retired = None
 
     def view(self, address):
         """Returns a sentinel's fields for the primary, or none if it does not answer."""
@@ -110,10 +119,44 @@ class Move:
         self.names_user = not OldServer(self.fleet, *self.source).check()
         return self.source
 
+    def check_first_sync(self, settings, force):
+        """Fails if the new fleet could not take the old server's data, and returns warnings."""
+        old = OldServer(self.fleet, *self.found())
+        old.log_in()
+        return FirstSync(old, settings).check(force)
+
+    def lacks_copy(self):
+        """Tells whether this machine's server fails to follow an old one that is up. Its restart then harms nobody."""
+        if not self.following or "down" in self.view(self.fleet.own).get("flags", ""):
+            return False
+        return self.fleet.own_info().get("master_link_status") == "down"
+
+    def announce(self, wanted, may_downgrade):
+        """Hides the running server exactly while the fleet follows, and tells whether that is a change.
+
+        Sentinels of release 0.8.0 would hide it from the tasks too, so it stays announced while the fleet has one.
+        """
+        views = list(filter(None, map(self.view, self.fleet.sentinels)))
+        if not views or not is_running("server"):
+            return False
+        hides = self.following and not may_downgrade and all("move-old-replicas" in view for view in views)
+        if not self.following and HIDDEN not in self.record:
+            return False
+        value = "no" if hides else wanted or "yes"
+        differs = self.fleet.ask("server", "CONFIG", "GET", ANNOUNCED) != [ANNOUNCED, value]
+        if differs:
+            self.fleet.ask("server", "CONFIG", "SET", ANNOUNCED, value)
+            self.fleet.ask("server", "CONFIG", "REWRITE")
+        self.record.pop(HIDDEN, None)
+        if hides:
+            self.record[HIDDEN] = True
+        return differs
+
     def join(self):
         """Takes the move over from the other machines. After the cut-over, the old server may be gone."""
         view = next(filter(None, map(self.view, self.fleet.sentinels)), {})
         self.following = view.get("move-state") == "following"
+        self.retired = view.get("moved-from")
         self.refuse_early_end()
         if not self.wanted:
             return
@@ -132,6 +175,8 @@ class Move:
         return False
 
     def complete_new_files(self):
+        if self.retired and "sentinel" in self.files and not self.files["sentinel"].exists:
+            self.files["sentinel"].set(self.retired_key, [self.retired])
         if not self.source:
             return
         self.record[RECORDED] = self.wanted
@@ -143,6 +188,7 @@ class Move:
         if self.names_user:  # A server without a password refuses AUTH, unless that names the user.
             server.set("primaryuser", ["default"])
         if self.following:
+            self.record[HIDDEN] = True
             for key, value in FOLLOWING.items():
                 server.set(key, [value])
 
@@ -151,6 +197,8 @@ class Move:
         if is_running("sentinel"):
             self.fleet.ask("sentinel", "SENTINEL", "SET", self.fleet.name, "move-from", "no", "one")
         elif file.exists:
+            if file.get(self.key):
+                file.set(self.retired_key, [endpoint(*file.get(self.key))])
             file.set(self.key)
             file.save()
         del self.record[RECORDED]

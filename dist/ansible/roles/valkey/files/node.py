@@ -19,7 +19,7 @@ from backups import Backups
 from certificates import CERT, Certificates
 from fleet import Fleet, Refused, keep_cli
 from frontport import RECOVERY_TIME, FrontPort, wait_options
-from move import Move
+from move import ANNOUNCED, HIDDEN, Move
 from packages import apt_install, install_packages, query_packages, refuse_downgrade, refuse_other_systems
 from shards import Shards
 from system import Failure, digest, is_running, run, take_step
@@ -227,11 +227,12 @@ class Node:
         changes += ["change the front port"] * self.front_differs() + ["change the backups"] * self.backups.differ()
         changes += ["change the pause before a restart"] * restarts.differ(self.wanted.get("exactly_once"))
         changes += ["form and balance the shards"] * self.shards_differ()
-        archive = self.archiver.differs() or self.record.get("archive", {}) != self.archiver.state()
-        archive = archive and not self.move.following
+        is_unconfirmed = self.record.get("archive", {}) != self.archiver.state()
+        archive = self.archiver.differs() or is_unconfirmed and not self.move.following
         changes += ["change the archive"] * archive + ["end the move"] * self.move.is_ending()
         return {
             "host": self.wanted["host"], "services": self.services, "archive": archive, "ends_move": self.move.is_ending(),
+            "hidden": HIDDEN in self.record,
             "new": self.new, "stopped": bool(stopped), "outdated": self.outdated(), "changes": changes,
             "blank": not has_data(FOLDERS["server"]) and not any(file.exists for file in self.files.values()),
             "settings": [] if self.new else list(self.pending("server")), "passwords": bool(passwords) and not self.new,
@@ -247,7 +248,7 @@ class Node:
 
     def warnings(self, rotated):
         if self.archiver.place and (self.move.following or self.new and self.move.wanted):
-            yield "The archivers start with the first run after fleet cut-over."
+            yield "The archive begins with fleet cut-over. Until then the archivers wait, and nothing shows that they work."
         if not self.new and not self.move.following and self.has_left_strict_mode():
             yield ("Strict mode has been switched off by hand, and stays so. Once all machines are back, run: "
                    f"valkey-cli --sentinel ... configure min-sync-replicas {self.settings['server']['min-sync-replicas']}")
@@ -332,8 +333,14 @@ class Node:
         return True
 
     def check_old_server(self):
-        self.move.found()
-        return {"changed": False}
+        warnings = self.move.check_first_sync(self.settings["server"], self.wanted["move_force"])
+        return {"changed": False, "warnings": warnings}
+
+    def announce(self):
+        may_downgrade = self.wanted.get("allow_downgrade") and self.outdated()
+        changed = self.move.announce(self.settings["server"].get(ANNOUNCED), may_downgrade)
+        self.save_record()
+        return {"changed": changed}
 
     def end_move(self):
         self.move.end()
@@ -493,7 +500,8 @@ class Node:
                 if not any(word in str(error) for word in later):
                     raise
         restart = [service for service in self.services if outdated or self.pending(service)]
-        return {"changed": changed, "host": self.wanted["host"], "primary": primary, "restart": restart}
+        return {"changed": changed, "host": self.wanted["host"], "primary": primary, "restart": restart,
+                "serves": not self.move.lacks_copy()}
 
     def shards_differ(self):
         leads = self.wanted["cluster"] and self.wanted["host"] == self.wanted["machines"][0]
@@ -509,6 +517,8 @@ class Node:
         return {"changed": changed}
 
     def hand_over(self, *stopping):
+        if self.move.lacks_copy():  # The fleet may become healthy only by this restart.
+            return {"changed": False}
         joined = not self.shards.is_first() and self.shards.join()  # A new sentinel has yet to watch the shard.
         forgot = self.fleet.wait_healthy() or joined
         if "server" not in stopping:
@@ -545,7 +555,7 @@ class Node:
         return {"changed": changed}
 
     def run_archiver(self):
-        changed = not self.move.following and self.archiver.apply()
+        changed = self.archiver.apply()  # In a move it waits for strict mode, and so begins with the cut-over.
         if changed and self.archiver.place:
             # The fleet may know of this place from now on, even if no upload ever succeeds.
             place = self.archiver.state()["place"]
@@ -619,7 +629,7 @@ STEPS = {"survey": Node.survey, "install": Node.install, "prepare": Node.prepare
          "settle": Node.settle, "balance": Node.balance, "front": Node.front, "backups": Node.schedule_backups,
          "archiver": Node.run_archiver, "archive": Node.confirm_archive, "try-install": Node.try_install,
          "certificates": Node.install_certificates, "access": Node.access, "check-old-server": Node.check_old_server,
-         "end-move": Node.end_move}
+         "announce": Node.announce, "end-move": Node.end_move}
 
 
 if __name__ == "__main__":

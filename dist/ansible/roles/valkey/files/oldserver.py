@@ -35,6 +35,14 @@ class OldServer:
         except Refused:
             return None
 
+    def info(self):
+        return {key: value for key, value in self.link.own_info().items() if key != "error"}
+
+    def directive(self, name):
+        """Returns None if the server does not tell."""
+        reply = self.reply("CONFIG", "GET", name)
+        return reply[1] if reply else None
+
     def check(self):
         """Fails if the fleet could not follow it, and tells whether it has a password."""
         has_password = self.log_in()

@@ -25,8 +25,14 @@
 
 - name: Check the old server from every machine, before any follows it
   ansible.builtin.command: "{{ valkey_node }} check-old-server"
+  register: valkey_old_server
   changed_when: false
   when: valkey_moves | bool and valkey_founds | bool
+
+- name: Warn of what may hinder the move
+  ansible.builtin.debug:
+    msg: "{{ (valkey_old_server.stdout | from_json).warnings }}"
+  when: valkey_old_server is not skipped and (valkey_old_server.stdout | from_json).warnings | length > 0
 
 - name: End the move
   ansible.builtin.command: "{{ valkey_node }} end-move"
@@ -50,6 +56,9 @@
 - name: Join the new machines as replicas
   ansible.builtin.include_tasks: start.yaml
   when: valkey_found.new and not valkey_founds | bool
+
+- name: Hide the servers from the old sentinels' clients until the cut-over
+  ansible.builtin.import_tasks: announce.yaml
 
 - name: Add changed passwords, and switch to them
   ansible.builtin.include_tasks: step.yaml
@@ -79,12 +88,15 @@
     valkey_due: "{{ valkey_configured.stdout | from_json }}"
 
 # Every host runs every turn, and all but one skip it: that keeps the turns in order.
-- name: Restart one machine at a time, the primary's last
+- name: Restart one machine at a time, first those that lack the old server's data, and the primary's last
   ansible.builtin.include_tasks: turn.yaml
   loop: >-
     {{ ansible_play_batch | map('extract', hostvars, 'valkey_due') | selectattr('restart')
-       | sort(attribute='primary') | map(attribute='host') | list }}
+       | sort(attribute='serves,primary') | map(attribute='host') | list }}
   loop_control: {loop_var: valkey_turn}
+
+- name: Hide the servers, if that had to wait for newer sentinels
+  ansible.builtin.import_tasks: announce.yaml
 
 - name: Wait for a healthy fleet, and forget dead machines that left the inventory
   ansible.builtin.include_tasks: step.yaml

@@ -95,6 +95,7 @@ valkey_wanted:
   exactly_once: "{{ valkey_exactly_once | bool }}"
   tls: "{{ valkey_tls | bool }}"
   move_from: "{{ valkey_move_from }}"
+  move_force: "{{ valkey_move_force | bool }}"
   stop_all: "{{ valkey_stop_all | bool }}"
   allow_downgrade: "{{ valkey_allow_downgrade | bool }}"
   wait_seconds: "{{ valkey_wait_seconds }}"
