@@ -1,9 +1,9 @@
 package observe
 
 import (
-	"net"
 	"slices"
 	"strconv"
+	"strings"
 
 	"valkey/sentinel/ledger"
 )
@@ -19,18 +19,16 @@ const retiredKey = "MOVED-FROM"
 // Retired returns the address of the retired server. ok is false if there is none.
 func (f *Fleet) Retired() (a ledger.Addr, ok bool) {
 	text := f.Config.Renamed[retiredKey]
-	if text == "" {
+	colon := strings.LastIndexByte(text, ':')
+	if colon < 0 {
 		return a, false
 	}
-	host, digits, _ := net.SplitHostPort(text) // A malformed address has no port.
-	port, err := strconv.Atoi(digits)
-	return ledger.Addr{Host: host, Port: port}, err == nil
+	port, err := strconv.Atoi(text[colon+1:])
+	return ledger.Addr{Host: strings.Trim(text[:colon], "[]"), Port: port}, err == nil
 }
 
 // Retire remembers a as the retired server's address.
-func (f *Fleet) Retire(a ledger.Addr) {
-	f.Config.Renamed[retiredKey] = net.JoinHostPort(a.Host, strconv.Itoa(a.Port))
-}
+func (f *Fleet) Retire(a ledger.Addr) { f.Config.Renamed[retiredKey] = a.String() }
 
 // ForgetRetired makes the retired server's address an ordinary one.
 func (f *Fleet) ForgetRetired() { delete(f.Config.Renamed, retiredKey) }
