@@ -137,7 +137,7 @@ class FirstSync:
             return 0 < hard < rate * duration or 0 < soft < rate * (duration - soft_seconds)
 
         if exceeds(LIMIT_MARGIN * seconds):
-            enough = int(2 * LIMIT_MARGIN * rate * seconds / MIB) + 1
+            enough = int(max(2 * LIMIT_MARGIN * rate * seconds, hard) / MIB) + 1
             findings = self.obstacles if is_exact and exceeds(seconds) else self.warnings
             findings.append(f"The old server takes about {mib(rate)} of writes a second, and its limit for a replica is "
                             f"too low for those of a full sync. If it has the memory, send it: CONFIG SET "
