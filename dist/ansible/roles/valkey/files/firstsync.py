@@ -95,8 +95,8 @@ class FirstSync:
             if kind in MODULE_TYPES and not names.intersection(MODULE_TYPES[kind]):
                 self.obstacles.append(f"It has keys of the type {kind}: add {MODULE_TYPES[kind][0]} to valkey_modules.")
             elif kind not in MODULE_TYPES and not any("/" in module for module in loaded):
-                self.obstacles.append(f"It has keys of the type {kind}, which none of the fleet's modules loads: delete "
-                                      f"or convert them. SCAN 0 TYPE {kind} begins to list them.")
+                self.obstacles.append(f"It has keys of the type {kind}, which none of the fleet's modules loads: "
+                                      f"delete or convert them. SCAN 0 TYPE {kind} begins to list them.")
 
     def types(self):
         found, deadline = set(), time.monotonic() + SCAN_SECONDS
@@ -105,8 +105,8 @@ class FirstSync:
             while cursor != "0":
                 reply = self.old.reply("EVAL", TYPES_SCRIPT, "0", str(database), cursor or "0")
                 if not isinstance(reply, list) or time.monotonic() > deadline:
-                    self.warnings.append("Not all keys of the old server could be examined. If some belong to a module, "
-                                         "the fleet needs that in valkey_modules.")
+                    self.warnings.append("Not all keys of the old server could be examined. If some belong to a "
+                                         "module, the fleet needs that in valkey_modules.")
                     return found
                 cursor = reply[0]
                 found.update(reply[1:])
@@ -122,7 +122,8 @@ class FirstSync:
 
     def check_output_limit(self):
         """The primary holds a replica's stream until that has loaded the snapshot, and drops it at the limit."""
-        found = re.search(r"(?:slave|replica) (\d+) (\d+) (\d+)", self.old.directive("client-output-buffer-limit") or "")
+        limits = self.old.directive("client-output-buffer-limit") or ""
+        found = re.search(r"(?:slave|replica) (\d+) (\d+) (\d+)", limits)
         if not found:
             self.warnings.append("The old server does not tell its client-output-buffer-limit, which has to hold the "
                                  "writes that it takes during a full sync.")
@@ -139,8 +140,8 @@ class FirstSync:
         if exceeds(LIMIT_MARGIN * seconds):
             enough = int(max(2 * LIMIT_MARGIN * rate * seconds, hard) / MIB) + 1
             findings = self.obstacles if is_exact and exceeds(seconds) else self.warnings
-            findings.append(f"The old server takes about {mib(rate)} of writes a second, and its limit for a replica is "
-                            f"too low for those of a full sync. If it has the memory, send it: CONFIG SET "
+            findings.append(f"The old server takes about {mib(rate)} of writes a second, and its limit for a replica "
+                            f"is too low for those of a full sync. If it has the memory, send it: CONFIG SET "
                             f'client-output-buffer-limit "replica {enough}mb 0 0"')
 
     def write_rate(self):

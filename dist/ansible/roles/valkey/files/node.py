@@ -248,7 +248,7 @@ class Node:
 
     def warnings(self, rotated):
         if self.archiver.place and (self.move.following or self.new and self.move.wanted):
-            yield "The archive begins with fleet cut-over. Until then the archivers wait, and nothing shows that they work."
+            yield "The archive begins with fleet cut-over. Until then the archivers wait, and are untested."
         if not self.new and not self.move.following and self.has_left_strict_mode():
             yield ("Strict mode has been switched off by hand, and stays so. Once all machines are back, run: "
                    f"valkey-cli --sentinel ... configure min-sync-replicas {self.settings['server']['min-sync-replicas']}")
