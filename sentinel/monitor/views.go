@@ -11,6 +11,7 @@ import (
 	"valkey/internal/hosts"
 	"valkey/protocol/outlook"
 	"valkey/sentinel/ledger"
+	"valkey/sentinel/monitor/failover"
 	"valkey/sentinel/monitor/observe"
 	"valkey/sentinel/warning"
 )
@@ -36,14 +37,20 @@ func (m *Monitor) Address(name string) (ledger.Addr, bool) {
 	return view(m, name, func(w *watch) ledger.Addr { return m.world.Shown(w.fleet.Address()) })
 }
 
+// Holds reports whether front ports are to hold their requests back, since the old server of a move is about to hand
+// over.
+func (m *Monitor) Holds(name string) (holds, ok bool) {
+	return view(m, name, func(w *watch) bool { return failover.Holds(w.fleet) })
+}
+
 // Record returns the fields of the reply to SENTINEL PRIMARY.
 func (m *Monitor) Record(name string) ([]Field, bool) { return view(m, name, (*watch).primaryRecord) }
 
-// Replicas returns the records for SENTINEL REPLICAS. It leaves out replicas with replica-announced no.
+// Replicas returns the records for SENTINEL REPLICAS. Outside a move it leaves out those with replica-announced no.
 func (m *Monitor) Replicas(name string) ([][]Field, bool) {
 	return view(m, name, func(w *watch) (out [][]Field) {
 		for _, s := range w.fleet.Listed() {
-			if s.Announced {
+			if w.move.isShown(s) {
 				out = append(out, w.replicaRecord(s))
 			}
 		}
