@@ -80,6 +80,8 @@ func moveInAndBack(t *testing.T, program testenv.Program) {
 
 	if strings.Contains(op.ask(old, "INFO", "server"), "redis_version:7.0") {
 		op.fails("cannot take the data", "go-back", "--yes")
+		says(t, old, "MASTERDOWN", "ZRANGE", "scores", 0, -1)
+		op.ask(old, "CONFIG", "SET", "replica-serve-stale-data", "yes")
 		holds(t, old, "a", "ZRANGE", "scores", 0, -1)
 	} else {
 		op.succeeds("hand-over", op.namedPrimary().Addr)
