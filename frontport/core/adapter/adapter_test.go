@@ -126,6 +126,10 @@ func TestHandOver(t *testing.T) {
 			replies: "%1 +proto :3 +OK |1 +a +b +OK *0",
 			state:   "AUTH u p; HELLO 3 SETNAME me; CLIENT SETINFO lib-name x; CLIENT SETINFO lib-ver 1; HELLO 2; {}",
 		},
+		{
+			name: "needless password", requests: "AUTH p", replies: strings.ReplaceAll(needsNoPassword, " ", "·"),
+			state: "AUTH default p; {}",
+		},
 		{name: "reset", requests: "AUTH p; SELECT 1; MULTI; RESET", replies: "+OK +OK +OK +RESET", state: "{}"},
 		{
 			name: "transaction", requests: "WATCH a; MULTI; SET a 1; BLPOP l 0", replies: "+OK +OK +QUEUED +QUEUED",

@@ -7,6 +7,8 @@ const (
 	// redirected replaces it, and readOnly, for a client that has asked for redirections.
 	redirected = "-REDIRECT "
 	readOnly   = "READONLY You can't write"
+	// needsNoPassword begins the answer to an AUTH without a user, if the default user has no password.
+	needsNoPassword = "-ERR AUTH <password> called without any password"
 	// execAborted answers EXEC after the server has refused a command of the transaction.
 	execAborted = "-EXECABORT Transaction discarded because of previous errors.\r\n"
 )
