@@ -103,6 +103,6 @@ func (f *follower) checkedIn(s *source, stamp string) {
 func (f *port) describe() checkin.Report {
 	return checkin.Report{
 		ID: f.id, Port: f.number, Clients: uint32(f.stats.clients.Load()), KeepsSessions: f.options.KeepSessions,
-		IsFormer: f.isFormer.Load(), LostServers: f.prober.lostServers(),
+		CarriesMove: f.options.KeepSessions, IsFormer: f.isFormer.Load(), LostServers: f.prober.lostServers(),
 	}
 }

@@ -86,5 +86,6 @@ func frontRecord(p *frontports.Port) []monitor.Field {
 		{Name: "unreached-servers", Value: strings.Join(p.LostServers, " ")},
 		{Name: "text", Value: p.Text()},
 		{Name: "warning", Value: frontports.Warnings(*p)},
+		{Name: "carries-move", Value: yesNo(p.CarriesMove)},
 	}
 }

@@ -26,6 +26,8 @@ type FrontPort struct {
 	ID, IP, Port            string
 	Clients                 int64
 	KeepsSessions, IsFormer bool
+	// CarriesMove is set if its clients keep their connections through cut-over and go-back.
+	CarriesMove bool
 	// Unreached has the addresses of the servers that it does not reach.
 	Unreached []string
 	// Text says whom it reaches. Warning is "" if all is well.
@@ -43,7 +45,7 @@ func FrontPorts(replies ...resp.Value) (all []FrontPort) {
 			all = append(all, FrontPort{
 				ID: r["id"], IP: r["ip"], Port: r["port"], Clients: r.Int("clients"), Text: r["text"], Warning: r["warning"],
 				KeepsSessions: r["keeps-sessions"] == "yes", IsFormer: r["former"] == "yes",
-				Unreached: strings.Fields(r["unreached-servers"]),
+				Unreached: strings.Fields(r["unreached-servers"]), CarriesMove: r["carries-move"] == "yes",
 			})
 		}
 	}

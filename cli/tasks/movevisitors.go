@@ -120,24 +120,26 @@ func (m *move) examineFleetClients() {
 func (m *move) noteUncarried(ports []sentinels.FrontPort) {
 	closing, isAnyKept := map[string]int64{}, false
 	for _, p := range ports {
-		if p.KeepsSessions {
+		if p.CarriesMove {
 			isAnyKept = true
 		} else if p.ID != "" {
 			closing[p.Address()] += p.Clients
 		}
 	}
 	if len(closing) > 0 {
-		m.plan.note("clients of front ports without --keep-sessions are closed once: %s", preflight.ListHosts(closing))
+		m.plan.note("the clients of these front ports are closed once: %s. Workers may exit on that, so give them "+
+			"--keep-sessions, and upgrade any front port or sentinel of release 0.8.0 or older", preflight.ListHosts(closing))
 	}
 	if !isAnyKept {
 		return
 	}
 	v, _ := m.visitors(m.fleet.primary) // The last note covers what cannot be listed.
-	for _, kind := range []struct{ flag, name string }{{"O", "MONITOR"}, {"t", "client-side caching (CLIENT TRACKING)"}} {
-		if hosts := v.Those(func(c sentinels.Row) bool { return strings.Contains(c["flags"], kind.flag) }); len(hosts) > 0 {
-			m.plan.note("clients that use %s are closed once: %s", kind.name, preflight.ListHosts(hosts))
-		}
+	if hosts := v.Those(func(c sentinels.Row) bool { return strings.Contains(c["flags"], "O") }); len(hosts) > 0 {
+		m.plan.note("clients that use MONITOR are closed once: %s", preflight.ListHosts(hosts))
 	}
-	m.plan.note("clients that use CLIENT REPLY OFF or SKIP, or a front port of release 0.8.0 or older, are closed once " +
-		"too. Neither can be seen from here")
+	if hosts := v.Those(func(c sentinels.Row) bool { return c.Int("redir") > 0 }); len(hosts) > 0 {
+		m.plan.note("clients that use CLIENT TRACKING with REDIRECT are closed once: %s", preflight.ListHosts(hosts))
+	}
+	m.plan.note("not seen from here, and closed once: clients that use CLIENT REPLY, SELECT within MULTI, or a module's " +
+		"blocking command")
 }

@@ -105,6 +105,8 @@ type Report struct {
 	Port          uint16 `json:"port"`
 	Clients       uint32 `json:"clients"`
 	KeepsSessions bool   `json:"keeps,omitempty"`
+	// CarriesMove is set if it keeps them through cut-over and go-back too, as releases up to 0.8.0 do not.
+	CarriesMove bool `json:"carries,omitempty"`
 	// IsFormer is set once a reload has replaced the process.
 	IsFormer bool `json:"former,omitempty"`
 	// LostSentinels and LostServers are the addresses in the Roster that it does not reach.
