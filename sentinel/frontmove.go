@@ -21,6 +21,9 @@ func (f *frontDesks) addMove(d *frontDesk, scene *frontports.Scene) {
 	for _, a := range destinations {
 		scene.Destinations = append(scene.Destinations, dialable(a))
 	}
+	if task == "go-back" && len(destinations) > 0 {
+		d.roster.WayBack = scene.Destinations[0]
+	}
 	d.isWithdrawing = d.registry.IsWithdrawing(f.s.now())
 	if d.isWithdrawing {
 		isDestination := func(a string) bool { return slices.Contains(scene.Destinations, a) }

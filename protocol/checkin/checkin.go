@@ -46,6 +46,8 @@ type Fleet struct {
 	// Servers has the host:port of each server that answers the sentinel.
 	Servers []string `json:"servers"`
 	UsesTLS bool     `json:"tls"`
+	// WayBack is the one of them that is the old server of a move, after the cut-over. It is listed only to be probed.
+	WayBack string `json:"way-back,omitempty"`
 }
 
 // Has reports whether the sentinel with that id is a member.

@@ -35,7 +35,8 @@ func (g *group) isMember(s *source) bool {
 
 // belongs reports whether s watches this fleet, in the group or beside it.
 func (g *group) belongs(s *source) bool {
-	namesOurServer := s.view.primary == g.primary || slices.Contains(g.fleet.Servers, s.view.primary)
+	namesOurServer := s.view.primary == g.primary ||
+		slices.Contains(g.fleet.Servers, s.view.primary) && s.view.primary != g.fleet.WayBack
 	isOfFormerGroup := g.former != "" && s.roster.Group == g.former
 	return s.wasHeard() && (g.isMember(s) || namesOurServer || isOfFormerGroup)
 }

@@ -146,6 +146,20 @@ func TestStrangersAtFormerAddressesAreNotFollowed(t *testing.T) {
 	}
 }
 
+func TestOldSentinelsCountForNothingAfterTheCutOver(t *testing.T) {
+	w := newWorld(t, "1234")
+	w.run("g", "123", "old", 1)
+	w.run("", "4", "old", 99)
+	w.follows("old")
+	w.run("g", "123", "a", 2)
+	for _, digit := range "123" {
+		answer := w.running[place(digit)]
+		answer.Roster.Servers, answer.Roster.WayBack = []string{"a", "old"}, "old"
+		w.running[place(digit)] = answer
+	}
+	w.follows("a")
+}
+
 func TestStrangerAtAMembersAddressIsNotFollowed(t *testing.T) {
 	for _, stranger := range []string{"other", ""} {
 		w := newWorld(t, "123")
