@@ -30,7 +30,8 @@ func CarryOver(from *remote.Node, to []*remote.Node, where string) (f Findings) 
 // ScriptsLeft notes that from has more cached scripts than to.
 func ScriptsLeft(from, to *remote.Node) (f Findings) {
 	if from.Info.Int("number_of_cached_scripts") > to.Info.Int("number_of_cached_scripts") {
-		f.note("cached scripts stay behind, so EVALSHA may get NOSCRIPT once. Most libraries then load the script again")
+		f.note("cached scripts stay behind unless a front port carries them, so EVALSHA may get NOSCRIPT once. Most " +
+			"libraries then load the script again")
 	}
 	return f
 }
