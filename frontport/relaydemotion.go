@@ -9,7 +9,8 @@ import (
 )
 
 // During a move, a relay withholds the errors of a server that steps down, as an adapter does, until the new route
-// closes the connection. A relay cannot tell an error from a value that looks like one, so a match only delays the bytes.
+// closes the connection. A relay cannot tell an error from a value that looks like one, so a match only delays the
+// bytes.
 
 // withholding holds a server's bytes from such an error on. The server is not read meanwhile.
 type withholding struct {

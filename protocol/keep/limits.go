@@ -15,7 +15,10 @@ const obstacleBytesMax = 1 << 10
 
 // Kept sessions get random client ids from IDMin up to IDEnd, so that each can keep its id on another server. The range
 // lies above a server's sequential ids, and within the integers that JavaScript represents exactly.
-const IDMin, IDEnd = 1 << 44, 1 << 53
+const (
+	IDMin = 1 << 44
+	IDEnd = 1 << 53
+)
 
 // CursorMark is the highest bit of the cursors that the SCAN family gives to a kept session.
 const CursorMark = 1 << 30

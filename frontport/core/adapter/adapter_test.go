@@ -102,7 +102,8 @@ func (r *rig) handOver() string {
 		}
 		requests, script = append(requests, strings.Join(words, " ")), script[n:]
 	}
-	return strings.Replace(strings.Join(requests, "; "), `KEEPSESSION {"id":17592186044416,"adapted":true,"wrote":true`, "{", 1)
+	const usualResidue = `KEEPSESSION {"id":17592186044416,"adapted":true,"wrote":true`
+	return strings.Replace(strings.Join(requests, "; "), usualResidue, "{", 1)
 }
 
 const unblockedLine = "-UNBLOCKED·force·unblock·from·blocking·operation"
@@ -374,7 +375,8 @@ func TestForwardingAllocatesNothing(t *testing.T) {
 
 // FuzzForwarding wants each side to get a beginning of what the other has sent, whatever that is.
 func FuzzForwarding(f *testing.F) {
-	f.Add(encode("HELLO 3 AUTH u p; SUBSCRIBE a; MULTI; EVAL a 0; EXEC"), wire("%0 >3 $9 subscribe $1 a :1 +OK +QUEUED *0"), 3)
+	f.Add(encode("HELLO 3 AUTH u p; SUBSCRIBE a; MULTI; EVAL a 0; EXEC"),
+		wire("%0 >3 $9 subscribe $1 a :1 +OK +QUEUED *0"), 3)
 	f.Add("PING\r\n\r\nBLPOP 'a' 1\r\n#\r\n", wire("+PONG "+unblockedLine), 1)
 	f.Add(encode("UNSUBSCRIBE; CLIENT; SCRIPT LOAD; XREAD BLOCK; CLIENT SETINFO"), wire("+OK +OK +OK +OK +OK"), 100)
 	f.Fuzz(func(t *testing.T, requests, replies string, piece int) {

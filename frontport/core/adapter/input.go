@@ -60,7 +60,7 @@ func (a *Adapter) takeRequest(toServer, b []byte, now time.Duration) (_ []byte, 
 	argv, n, err := in.parser.Next(b, s.argv[:0], &resp.Limits{})
 	s.argv = argv
 	switch text := b[:n]; {
-	case err != nil, b[0] == '#': // Our parser takes an annotation of the AOF for a blank line, and an old server does not.
+	case err != nil, b[0] == '#': // Our parser skips an annotation of the AOF, and an old server answers it.
 		in.isOpaque = true
 		return toServer, 0
 	case n == 0 && (len(b) <= inspectedMax || a.phase != live):
