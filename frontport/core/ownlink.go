@@ -116,6 +116,10 @@ func (o *OwnLink) advance() {
 			a.send(p.outgoing)
 		}
 	}
+	if a != nil && a.adapter.IsLost() {
+		s.exit.lose()
+		return
+	}
 	if a.isHolding() {
 		a.prepare()
 	}

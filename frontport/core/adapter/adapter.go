@@ -42,6 +42,7 @@ const (
 	live
 	raw   // The server's output passes without frames.
 	ended // The session is refused or handed over.
+	lost  // The session cannot go on.
 )
 
 // New returns the adapter for a new connection. random is any random number.
@@ -98,6 +99,9 @@ func (a *Adapter) progress() keep.Progress {
 // MayHold reports whether the session could move if it sent nothing more. A transaction that it cannot carry has to
 // end first.
 func (a *Adapter) MayHold() bool { return a.phase >= live && !a.input.hasLongTransaction() }
+
+// IsLost reports whether the client's connection has to be closed.
+func (a *Adapter) IsLost() bool { return a.phase == lost }
 
 // Listens reports whether the session has subscriptions.
 func (a *Adapter) Listens() bool { return a.state.listens() }

@@ -292,7 +292,7 @@ func TestArrival(t *testing.T) {
 	const subscribed = "*3 $9 subscribe $1 a :1"
 	for _, c := range []struct {
 		name, state, replies string
-		isLate               bool
+		isLate, isLost       bool
 		refusal              resp.Error
 		// The client then sends requests, which the server must get as amended.
 		requests, amended, answers, toClient string
@@ -314,6 +314,19 @@ func TestArrival(t *testing.T) {
 		{
 			name: "watch", state: `multi; SET a 1; KEEPSESSION {"watched":true}`, replies: "+OK +QUEUED",
 			requests: "EXEC; MULTI; EXEC", amended: "DISCARD; MULTI; EXEC", answers: "+OK +OK *0", toClient: "*-1 +OK *0",
+		},
+		{
+			name: "watch and select", state: `auth p; KEEPSESSION {"watched":true}`, replies: "+OK",
+			requests: "MULTI; SELECT 1; EXEC", amended: "MULTI; SELECT 1; DISCARD", answers: "+OK +QUEUED +OK",
+			toClient: "+OK +QUEUED *-1",
+		},
+		{
+			name: "watch and opaque", state: `auth p; KEEPSESSION {"watched":true}`, replies: "+OK",
+			requests: "MULTI; CLIENT REPLY SKIP; EXEC", amended: "MULTI", isLost: true,
+		},
+		{
+			name: "watch without DISCARD", state: `multi; KEEPSESSION {"watched":true}`, replies: "+OK",
+			requests: "EXEC", amended: "DISCARD", answers: "-NOPERM", isLost: true,
 		},
 		{
 			name: "unwatched", state: `auth p; KEEPSESSION {"watched":true}`, replies: "+OK",
@@ -352,8 +365,8 @@ func TestArrival(t *testing.T) {
 			if c.answers != "" {
 				r.answer(wire(c.answers))
 			}
-			if strings.TrimSpace(r.toClient) != strings.TrimSpace(wire(c.toClient)) {
-				t.Errorf("the client gets %q", r.toClient)
+			if strings.TrimSpace(r.toClient) != strings.TrimSpace(wire(c.toClient)) || r.IsLost() != c.isLost {
+				t.Errorf("the client gets %q, and is closed: %t", r.toClient, r.IsLost())
 			}
 		})
 	}

@@ -25,7 +25,7 @@ const (
 	discardsInstead
 	resets
 
-	// The kinds from here on change the state, which the adapter follows only outside transactions.
+	// The kinds from here on change the state, and pin a session if they do so within a transaction.
 	watches
 	logsIn
 	greets

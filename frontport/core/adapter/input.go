@@ -34,7 +34,7 @@ func (a *Adapter) Requests(toServer, b []byte, now time.Duration) []byte {
 		b = in.partial
 	}
 	rest := b
-	for n := 1; n > 0 && len(rest) > 0 && !in.isOpaque && a.phase != ended; rest = rest[n:] {
+	for n := 1; n > 0 && len(rest) > 0 && !in.isOpaque && a.phase < ended; rest = rest[n:] {
 		if in.isLong {
 			n = a.passLong(rest, now)
 			toServer = append(toServer, rest[:n]...)
@@ -43,6 +43,8 @@ func (a *Adapter) Requests(toServer, b []byte, now time.Duration) []byte {
 		}
 	}
 	switch {
+	case in.isOpaque && a.arrival.failsExec: // An EXEC that passed unread would ignore the WATCH.
+		a.phase = lost
 	case in.isOpaque:
 		toServer, in.partial = append(toServer, rest...), nil
 	case len(rest) == 0:
@@ -86,7 +88,7 @@ func (a *Adapter) forward(toServer, text []byte, argv [][]byte, now time.Duratio
 	in := &a.input
 	r := request{start: in.taken, kind: kindOf(argv)}
 	isQueued := in.transactionBytes > 0
-	if r.kind == obscures || isQueued && r.kind.changesState() {
+	if r.kind == obscures || isQueued && (r.kind == greets || r.kind == subscribes || r.kind == unsubscribes) {
 		in.isOpaque = true
 		return toServer, 0
 	}

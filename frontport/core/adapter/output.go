@@ -139,6 +139,9 @@ func (a *Adapter) takeReply(toClient []byte, now time.Duration) []byte {
 		a.learnScript(a.pending.takeText(a.shared), value)
 		a.pending.removeFirst(now)
 		return toClient
+	case a.pending.first().kind == discardsInstead && resp.Kind(value[0]) == resp.KindError && a.state.isInTransaction:
+		a.phase = lost // The user may not end the transaction that way.
+		return toClient
 	default:
 		if a.pending.first().kind == discardsInstead {
 			value = a.state.failedExec(value)

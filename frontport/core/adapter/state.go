@@ -88,7 +88,7 @@ func (s *state) follow(shared *Shared, k kind, text, reply []byte) (replies int)
 
 func (s *state) enqueue(k kind, text []byte, hasFailed bool) {
 	switch {
-	case k >= begins: // Releases differ in whether such a command aborts the transaction.
+	case k >= begins: // It takes effect within the reply to EXEC, or aborts the transaction only in some releases.
 		s.isPinned = true
 	case hasFailed:
 		s.isAborted = true
