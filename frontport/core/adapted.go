@@ -20,8 +20,8 @@ type adaptation struct {
 	isClosed bool
 }
 
-// Hold says whether the sentinels are about to replace an old server by a hand-over. Its sessions then send no more
-// requests, so that they have all their replies when it steps down. Reroute ends a hold.
+// Hold says whether the sentinels are about to replace an old server by a hand-over. Its sessions then send only
+// reads, so that no request is in doubt when it steps down. Reroute ends a hold.
 func (p *Pool) Hold(holds bool) {
 	if holds == p.holds {
 		return
@@ -45,14 +45,20 @@ func (s *Session) adaptation() *adaptation {
 func (a *adaptation) hold(holds bool) {
 	s := a.link.session
 	a.holds, a.hasAsked = holds, false
-	if !holds && s.phase == live && s.requests.Unread() > 0 {
+	if a.isStopped() {
 		s.dropIfAbandoned()
+	}
+	if p := s.pool; a.link.session != nil {
+		p.translated = a.adapter.Hold(p.translated[:0], holds, p.Now)
+		if len(p.translated) > 0 {
+			a.link.socket.Write(p.translated)
+		}
 	}
 	a.report(nil)
 }
 
-// isHolding reports whether the session's requests stay here for now.
-func (a *adaptation) isHolding() bool { return a != nil && a.holds && a.adapter.MayHold() }
+// isStopped reports whether the session's requests stay here for now.
+func (a *adaptation) isStopped() bool { return a != nil && a.adapter.IsStopped() }
 
 // send passes requests to the server.
 func (a *adaptation) send(requests []byte) {

@@ -25,6 +25,7 @@ func newOwnLink(s *Session) *OwnLink {
 	o := &OwnLink{session: s}
 	if p := s.pool; p.shell.Adapts() {
 		o.adaptation = &adaptation{link: o, adapter: adapter.New(&p.adapters, p.shell.Random()), holds: p.holds}
+		o.adaptation.adapter.Hold(nil, p.holds, p.Now)
 	}
 	s.pool.shell.DialOwn(o, s.entry)
 	return o
@@ -108,7 +109,7 @@ func (o *OwnLink) advance() {
 		return
 	}
 	a := o.adaptation
-	for p := s.pool; s.hasUnsent() && w.Unsent() == 0 && !a.isHolding(); {
+	for p := s.pool; s.hasUnsent() && w.Unsent() == 0 && !a.isStopped(); {
 		p.outgoing = s.appendNext(p.outgoing[:0], ReadMax)
 		if a == nil {
 			w.Write(p.outgoing)
@@ -120,10 +121,10 @@ func (o *OwnLink) advance() {
 		s.exit.lose()
 		return
 	}
-	if a.isHolding() {
+	if a != nil && a.holds {
 		a.prepare()
 	}
-	if s.takeEnd() {
+	if !a.isStopped() && s.takeEnd() {
 		w.EndOutput()
 	}
 	w.Watch(o.reads())

@@ -96,10 +96,6 @@ func (a *Adapter) progress() keep.Progress {
 	return p
 }
 
-// MayHold reports whether the session could move if it sent nothing more. A transaction that it cannot carry has to
-// end first.
-func (a *Adapter) MayHold() bool { return a.phase >= live && !a.input.hasLongTransaction() }
-
 // IsLost reports whether the client's connection has to be closed.
 func (a *Adapter) IsLost() bool { return a.phase == lost }
 
@@ -128,13 +124,11 @@ func (a *Adapter) HandOver(frames []byte, now time.Duration) []byte {
 	return p.Append(keep.AppendFrame(frames, keep.KindState, a.state.script(r)))
 }
 
-// isProven reports whether none of the unanswered requests has run.
+// isProven reports whether all unanswered requests can go to the successor, since they have not run or may run again.
 func (a *Adapter) isProven() bool {
 	switch o := &a.output; {
-	case a.pending.isEmpty():
-		return !o.scanner.isInValue()
-	case a.pending.own > 0:
-		return a.pending.count() == a.pending.own
+	case a.pending.areRepeatable():
+		return !o.scanner.isInValue() || !o.streams
 	case a.pending.first().kind != blocks || o.withheld == nil:
 		return false
 	default: // A server closes the connection behind UNBLOCKED, but goes on behind REDIRECT.

@@ -238,14 +238,44 @@ func TestLongRequestPassesInPieces(t *testing.T) {
 	r = begin("MULTI", "+OK")
 	r.send("\n")
 	r.answer(wire("+QUEUED"))
-	if r.MayHold() || r.handOver() != "closed" {
+	if r.handOver() != "closed" {
 		t.Error("a transaction moves without its long request")
 	}
-	r.send(encode("EXEC"))
+	r.Hold(nil, true, 0)
+	r.send(encode("EXEC") + long)
 	r.answer(wire("*1 +OK"))
 	all := encode("MULTI") + long + encode("EXEC")
-	if !r.MayHold() || r.handOver() != "{}" || r.toServer != all || r.frames.Progress.Taken != uint64(len(all)) {
+	if !r.IsStopped() || r.handOver() != "{}" || r.toServer != all || r.frames.Progress.Taken != uint64(len(all)) {
 		t.Errorf("after the transaction: %+v", r.frames.Progress)
+	}
+}
+
+func TestOnlyRepeatableRequestsPassAHold(t *testing.T) {
+	t.Parallel()
+	passed, held := encode("AUTH p; GET a; GET b"), encode("INCR n; GET n")
+	begin := func(piece int) *rig {
+		r := newRig(t, new(Shared), piece)
+		r.Hold(nil, true, 0)
+		r.send(passed + held)
+		r.answer(wire("+OK $1 a"))
+		if r.toServer != passed || !r.IsStopped() {
+			t.Fatalf("the server gets %q", r.toServer)
+		}
+		return r
+	}
+	for _, piece := range []int{1, 1 << 20} {
+		r := begin(piece)
+		if state := r.handOver(); state != "AUTH p; {}" || (passed + held)[r.frames.Progress.Taken:] != encode("GET b")+held {
+			t.Errorf("the state is %s, and %d bytes are taken", state, r.frames.Progress.Taken)
+		}
+		r = begin(piece)
+		r.answer("$1\r\n")
+		if r.handOver() != "closed" {
+			t.Error("a session moves in the middle of a reply")
+		}
+		if released := begin(piece).Hold(nil, false, 0); string(released) != held {
+			t.Errorf("after the hold the server gets %q", released)
+		}
 	}
 }
 

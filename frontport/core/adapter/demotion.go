@@ -14,7 +14,7 @@ const WithholdMax = 2 * time.Second
 
 // DemotionTexts are parts of those errors. A transaction wraps them in an error of its own, as does a script of Redis
 // 6.2.
-var DemotionTexts = [...][]byte{[]byte(unblocked), []byte(readOnly), []byte(redirected)}
+var DemotionTexts = [...][]byte{[]byte(unblocked), []byte(readOnly), []byte(redirected), []byte(unlinked)}
 
 // IsDemotion reports whether a line is such an error.
 func IsDemotion(line []byte) bool {

@@ -5,7 +5,7 @@
 // they come, pairs each request with its reply, and learns the session's state from the requests that have succeeded.
 //
 // An old server cannot say which requests it has run, so only its replies prove that. Before a cut-over the sentinels
-// therefore have the front ports hold new requests back. A session is handed over if all that it has sent is answered,
+// therefore have the front ports hold back all but reads. A session is handed over if its other requests are answered,
 // or if the server has refused its blocked command on stepping down. Any other session is closed.
 //
 // A request that the adapter cannot follow, such as MONITOR, makes the connection opaque. It keeps working, but cannot

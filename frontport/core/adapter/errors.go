@@ -7,6 +7,8 @@ const (
 	// redirected replaces it, and readOnly, for a client that has asked for redirections.
 	redirected = "-REDIRECT "
 	readOnly   = "READONLY You can't write"
+	// unlinked answers a read until the server follows its successor, if it serves no stale data.
+	unlinked = "-MASTERDOWN Link with"
 	// needsNoPassword begins the answer to an AUTH without a user, if the default user has no password.
 	needsNoPassword = "-ERR AUTH <password> called without any password"
 	// execAborted answers EXEC after the server has refused a command of the transaction.

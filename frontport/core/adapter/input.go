@@ -9,8 +9,10 @@ import (
 // input reads a session's requests. It knows their order, but not whether they succeed.
 type input struct {
 	parser resp.Parser
-	// partial is the beginning of an incomplete request, which the server has not been sent.
+	// partial has what the server has not been sent: the beginning of a request, or all from one that isStopped at.
 	partial []byte
+	// holds is set during a hold, and isStopped once that has met a request that must wait.
+	holds, isStopped bool
 	// taken is the length of the whole requests since the handshake.
 	taken uint64
 	// passed is how much the server has been sent of an incomplete request that exceeds inspectedMax.
@@ -26,6 +28,20 @@ type input struct {
 
 func (in *input) hasLongTransaction() bool { return in.transactionBytes > transactionMax }
 
+// Hold begins or ends a hold, in which only requests pass that may run twice. It appends those that have waited.
+func (a *Adapter) Hold(toServer []byte, holds bool, now time.Duration) []byte {
+	a.input.holds, a.input.isStopped = holds, false
+	return a.Requests(toServer, nil, now)
+}
+
+// IsStopped reports whether a request waits for the end of a hold. The adapter takes no further ones meanwhile.
+func (a *Adapter) IsStopped() bool { return a.input.isStopped }
+
+// mustWait reports whether a hold applies. A transaction that the session cannot carry has to end first.
+func (a *Adapter) mustWait() bool {
+	return a.input.holds && a.phase == live && !a.input.hasLongTransaction()
+}
+
 // Requests takes the next bytes of the session, and appends those for the server.
 func (a *Adapter) Requests(toServer, b []byte, now time.Duration) []byte {
 	in := &a.input
@@ -35,11 +51,14 @@ func (a *Adapter) Requests(toServer, b []byte, now time.Duration) []byte {
 	}
 	rest := b
 	for n := 1; n > 0 && len(rest) > 0 && !in.isOpaque && a.phase < ended; rest = rest[n:] {
-		if in.isLong {
+		switch {
+		case !in.isLong:
+			toServer, n = a.takeRequest(toServer, rest, now)
+		case a.mustWait():
+			in.isStopped, n = true, 0
+		default:
 			n = a.passLong(rest, now)
 			toServer = append(toServer, rest[:n]...)
-		} else {
-			toServer, n = a.takeRequest(toServer, rest, now)
 		}
 	}
 	switch {
@@ -55,8 +74,8 @@ func (a *Adapter) Requests(toServer, b []byte, now time.Duration) []byte {
 	return toServer
 }
 
-// takeRequest handles the request at the start of b. n is its length, or 0 if it is incomplete or makes the connection
-// opaque.
+// takeRequest handles the request at the start of b. n is its length, or 0 if it is incomplete, has to wait, or
+// makes the connection opaque.
 func (a *Adapter) takeRequest(toServer, b []byte, now time.Duration) (_ []byte, n int) {
 	in, s := &a.input, a.shared
 	argv, n, err := in.parser.Next(b, s.argv[:0], &resp.Limits{})
@@ -66,6 +85,9 @@ func (a *Adapter) takeRequest(toServer, b []byte, now time.Duration) (_ []byte, 
 		in.isOpaque = true
 		return toServer, 0
 	case n == 0 && (len(b) <= inspectedMax || a.phase != live):
+		return toServer, 0
+	case n == 0 && a.mustWait():
+		in.isStopped = true
 		return toServer, 0
 	case n == 0:
 		in.isLong, in.isOpaque = true, !in.parser.InArray() || kindOfLong(b) == obscures
@@ -88,6 +110,13 @@ func (a *Adapter) forward(toServer, text []byte, argv [][]byte, now time.Duratio
 	in := &a.input
 	r := request{start: in.taken, kind: kindOf(argv)}
 	isQueued := in.transactionBytes > 0
+	if a.mustWait() {
+		r.isRepeatable = !isQueued && isRepeatable(r.kind, argv[0])
+		in.isStopped = !r.isRepeatable
+	}
+	if in.isStopped {
+		return toServer, 0
+	}
 	if r.kind == obscures || isQueued && (r.kind == greets || r.kind == subscribes || r.kind == unsubscribes) {
 		in.isOpaque = true
 		return toServer, 0

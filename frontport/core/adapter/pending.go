@@ -1,6 +1,7 @@
 package adapter
 
 import (
+	"slices"
 	"time"
 
 	"valkey/internal/bytequeue"
@@ -15,6 +16,8 @@ type request struct {
 	// textBytes is the length of its copy in pending.texts. Only a request that may join the state has one.
 	textBytes int32
 	kind      kind
+	// isRepeatable is set if it has passed during a hold.
+	isRepeatable bool
 }
 
 // pending is the queue of the requests that await their replies.
@@ -32,6 +35,10 @@ type pending struct {
 func (p *pending) count() int      { return len(p.all) - p.answered }
 func (p *pending) isEmpty() bool   { return p.count() == 0 }
 func (p *pending) first() *request { return &p.all[p.answered] }
+
+func (p *pending) areRepeatable() bool {
+	return !slices.ContainsFunc(p.all[p.answered:], func(r request) bool { return !r.isRepeatable })
+}
 
 func (p *pending) add(s *Shared, r request, text []byte, now time.Duration) {
 	if p.isEmpty() {

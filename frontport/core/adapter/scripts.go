@@ -109,7 +109,7 @@ func (s *state) appendScripts(requests []byte) []byte {
 }
 
 // AskForScripts appends requests for the bodies that the session's scripts lack, which Valkey answers from release 8
-// on. It is for a session that sends nothing more, and reports false if its earlier requests have yet to be answered.
+// on. It is for a session in a hold, and reports false if its earlier requests have yet to be answered.
 func (a *Adapter) AskForScripts(toServer []byte, now time.Duration) (_ []byte, isDone bool) {
 	if a.phase != live || !a.isAnswered() || a.input.isLong || a.input.isOpaque || a.state.isInTransaction ||
 		a.state.listens() || a.state.isCaching {
@@ -119,7 +119,8 @@ func (a *Adapter) AskForScripts(toServer []byte, now time.Duration) (_ []byte, i
 		if s.body == "" && !s.isAsked {
 			s.isAsked = true
 			toServer = resp.AppendCommand(toServer, "SCRIPT", "SHOW", s.digest)
-			a.pending.add(a.shared, request{start: a.input.taken, kind: showsScript}, []byte(s.digest), now)
+			r := request{start: a.input.taken, kind: showsScript, isRepeatable: true}
+			a.pending.add(a.shared, r, []byte(s.digest), now)
 		}
 	}
 	return toServer, true
