@@ -248,3 +248,13 @@ func TestAnUndoneReplicaofIsTold(t *testing.T) {
 		}
 	}
 }
+
+func TestAFormerPrimaryIsListedWhateverItAnnouncedBeforeItLed(t *testing.T) {
+	e, w := staged(t, "m", []string{"10.0.0.2"}, nothingMore)
+	e.advance(time.Minute)
+	w.fleet.Primary.Announced = false
+	w.fleet.SwitchTo(w.fleet.Replicas[0].Addr)
+	if listed, _ := e.mon.Replicas("m"); len(listed) != 1 {
+		t.Errorf("%d replicas are listed", len(listed))
+	}
+}

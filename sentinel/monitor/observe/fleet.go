@@ -254,6 +254,7 @@ func (f *Fleet) SwitchTo(to ledger.Addr) {
 	f.Replicas = append(slices.DeleteFunc(f.Replicas, func(s *Server) bool { return s == next }), old)
 	f.Primary = next
 	f.Previous = old.Addr
+	old.Announced = true // A primary's INFO does not say, so what was known may be from long ago.
 	f.MovedAt = f.Now
 	f.Candidate = nil
 	f.Deferred = false
