@@ -150,13 +150,20 @@ func (m *move) follow() {
 		// A replaced primary takes writes for a while, and late hellos still name it. It never continues the history.
 		continues := s.ForkOffset > 0 && (s.ReplID2 == f.Primary.ReplID || f.Primary.ReplID == "" || m.survey.Unproven)
 		isAnnounced := m.isRecent(m.announcedAt) && f.Same(m.announced, s.Addr)
-		// Of two replicas that were promoted by hand, only the operator knows the right one.
-		isOnlyHeir := s.ByHand && len(m.oldServers(observe.RolePrimary)) == 1
-		if continues && (isAnnounced || isSuccessor || isOnlyHeir) || slices.Contains(copied, s.Server) {
+		if continues && (isAnnounced || isSuccessor || m.isHeir(s)) || slices.Contains(copied, s.Server) {
 			f.Adopt(s.Server, f.Config.ConfigEpoch+1)
 			return
 		}
 	}
+}
+
+// isHeir reports whether an operator has replaced the dead old primary by s, and following it costs the fleet no data.
+// A replica also becomes a primary by booting from a file without replicaof. Of two that were promoted, only the
+// operator knows the right one.
+func (m *move) isHeir(s classify.Server) bool {
+	isAhead := func(own *observe.Server) bool { return !own.IsOld() && own.Offset >= uint64(s.ForkOffset) }
+	return s.ByHand && s.StartedAt < m.fleet.Primary.LastGood && len(m.oldServers(observe.RolePrimary)) == 1 &&
+		!slices.ContainsFunc(m.fleet.Replicas, isAhead)
 }
 
 // inspectUpstreams watches and returns the servers, other than the primary, that the fleet's servers are linked to.

@@ -258,3 +258,20 @@ func TestAFormerPrimaryIsListedWhateverItAnnouncedBeforeItLed(t *testing.T) {
 		t.Errorf("%d replicas are listed", len(listed))
 	}
 }
+
+func TestADoubtfulHeirIsOnlyWarnedOf(t *testing.T) {
+	for name, infos := range map[string]struct{ heir, own string }{
+		"restarted": {heir: "\r\nrun_id:" + strings.Repeat("7", 40)},
+		"behind":    {own: "\r\nslave_repl_offset:1000000"},
+	} {
+		e, w := moving(t, "10.0.0.1")
+		e.infos[serverB] += infos.own
+		e.end(serverA, "connection refused")
+		e.advance(time.Minute)
+		e.infos[serverC] += promoted + infos.heir
+		e.advance(time.Minute)
+		if got := w.fleet.Address().String(); got != serverA || e.field("move-other-primary") != serverC {
+			t.Errorf("%s: the primary is %s, and the warnings are %q", name, got, e.field("warnings"))
+		}
+	}
+}
