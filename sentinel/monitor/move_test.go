@@ -275,3 +275,12 @@ func TestADoubtfulHeirIsOnlyWarnedOf(t *testing.T) {
 		}
 	}
 }
+
+func TestAnotherOldPrimaryIsWarnedOfAfterTheCutOver(t *testing.T) {
+	e, _ := moving(t, "10.0.0.9")
+	e.infos[serverC] += promoted
+	e.advance(time.Minute)
+	if got := e.field("warnings"); !strings.Contains(got, "[old-primary-left]") {
+		t.Errorf("the warnings are %q", got)
+	}
+}

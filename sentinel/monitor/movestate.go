@@ -112,6 +112,9 @@ func (m *move) warningsAfterCutOver() (list []warning.Warning) {
 	if m.originState() == "writable" {
 		list = append(list, warning.OldServerWrites.With(f.Shown(f.Config.MoveFrom).String()))
 	}
+	if others := m.oldServers(observe.RolePrimary); len(others) > 0 {
+		list = append(list, warning.OldPrimaryLeft.With(f.Shown(others[0].Addr).String()))
+	}
 	if m.isRecent(m.heardAt) && m.heardAt > f.MovedAt {
 		list = append(list, warning.OldSentinels.With())
 	}

@@ -329,6 +329,8 @@ var (
 	OtherOldPrimary = declare(warns, "other-old-primary", "the old side has a primary that the fleet does not follow: "+
 		"<address>", "stop it, or if it is the right one, point the former primary at it by REPLICAOF; if that is down, "+
 		"point one of the fleet's servers at it")
+	OldPrimaryLeft = declare(warns, "old-primary-left", "the old side still has a primary, whose writes do not reach the "+
+		"fleet, and whose readers get frozen data: <address>", "save what you need from it, and then stop and disable it")
 	NotFollowing = declare(warns, "not-following", "servers do not follow the old primary, so their copy ages: <servers>",
 		"the sentinels correct that while the old primary answers; if it lasts, send them REPLICAOF")
 	OldReplicaUnseen = declare(warns, "old-replica-unseen", "the fleet could not follow a failover to a replica of the "+
@@ -376,7 +378,7 @@ func Kinds() []*Kind {
 		ShardUnserved, ShardUnprotected, SlotsUnowned, SlotsContested, SlotsUnsettled, SlotsSuperseded,
 		ShardMisconfigured, BusGap, ShardUnwatched, OtherShard,
 		SetAside, CannotSetAside, ArchiveTrouble, MovingIn, OldServerWrites, OldSentinels, MoveRehearsal,
-		OtherOldPrimary, NotFollowing, OldReplicaUnseen, AnnouncedToOld, OldServerBack,
+		OtherOldPrimary, OldPrimaryLeft, NotFollowing, OldReplicaUnseen, AnnouncedToOld, OldServerBack,
 		CertificateExpires, CertificateExpired, CannotLoad, OtherSettings, StaleLogin, ZoneRisk, NoNewLinks,
 		FewReplicas, PromotionRenamed, PromotionDenied, RehearsalFailed, WouldRefuseWrites, NeededReplica, MachineRisk,
 		OutOfSync,

@@ -34,12 +34,12 @@ func (s *Server) IsOld() bool {
 func (s *Server) mayBeOld() bool { return s.IsOld() || s.Fleet.IsMoving() && s.InfoAt == 0 }
 
 // MattersToMove reports whether a move needs the hidden server s to stay watched. It may turn out to be the fleet's, or
-// become the old side's primary, or serve old data.
+// become the old side's primary, or serve old data. One that has died as a primary boots as one.
 func (s *Server) MattersToMove() bool {
 	f := s.Fleet
 	isListed := s.ListedAt >= f.Primary.InfoAt
 	return s.IsOrigin() || isListed && (f.IsMoving() || s.IsRetired()) ||
-		!s.Down() && (f.FollowsOld() || f.IsMoving() && s.IsOld())
+		!s.Down() && f.FollowsOld() || f.IsMoving() && s.IsOld() && (!s.Down() || s.Role == RolePrimary)
 }
 
 // LookUp resolves host if it is a name that matters here. The old side of a move may use names, whatever
