@@ -89,6 +89,9 @@ func (t *cutOver) planHandOver(ctx context.Context) {
 	p.include(preflight.ScriptsLeft(old, t.successor))
 	p.include(preflight.Evictions(t.own...))
 	t.examineOldClients(t.successor)
+	if other := t.fleet.record["move-other-primary"]; other != "" {
+		p.doubt("the old side has a second primary, %s, whose writes the fleet will not have: stop it", other)
+	}
 	if old.Info["config_file"] == "" {
 		p.doubt("the old server has no configuration file, so it takes writes again if it restarts")
 	}
@@ -100,7 +103,7 @@ func (t *cutOver) planHandOver(ctx context.Context) {
 	t.includeRehearsal(t.rehearse(), t.successor) // Any earlier, its connections would count as clients.
 	untried, err := t.old.checkCouldFollow(t.successor)
 	if untried != nil {
-		p.note("not tried: whether the old server can follow the fleet. If not, writers wait 5 s in vain: %v", untried)
+		p.doubt("not tried: whether the old server can follow the fleet. If not, writers wait 5 s in vain: %v", untried)
 	} else if err == nil {
 		t.ui.Checked("the old server connects to %s, which admits the replicas' login", t.successor.Target.Address())
 	}

@@ -65,6 +65,12 @@ func (t *cutOver) lookAtOldSide(x *moveRehearsal) (isReplaced bool) {
 		seen = append(seen, n)
 		err = n.Refresh()
 		switch role := cmp.Or(n.Info["role"], roles[queue[0]]); {
+		case role == "master" && t.bytesLacking(n) > 0:
+			isReplaced = true
+			t.stopFor(n.Target.Host, fmt.Sprintf("%s of the old side is a primary, but lacks %d bytes of the stream that the "+
+				"fleet has", n, t.bytesLacking(n)), fmt.Sprintf("stop it, unless the applications have gone on there. Only "+
+				"in that case send the fleet's servers REPLICAOF %s %d, which gives those bytes up, and run cut-over without "+
+				"--dead", n.Target.Host, n.Target.Port))
 		case role == "master":
 			isReplaced = true
 			t.stopFor(n.Target.Host, n.String()+" of the old side is a primary, and may have newer writes than the fleet",
@@ -78,6 +84,15 @@ func (t *cutOver) lookAtOldSide(x *moveRehearsal) (isReplaced bool) {
 		}
 	}
 	return isReplaced
+}
+
+// bytesLacking returns how far before the end of the fleet's copy the primary n has left the old server's history.
+func (t *cutOver) bytesLacking(n *remote.Node) int64 {
+	best := t.furthest()
+	if n.Info["master_replid2"] != best.Info["master_replid"] {
+		return 0
+	}
+	return best.Info.Int("slave_repl_offset") - (n.Info.Int("second_repl_offset") - 1)
 }
 
 func upstreamOf(n *remote.Node) string {
