@@ -127,10 +127,6 @@ func TestHandOver(t *testing.T) {
 			replies: "%1 +proto :3 +OK |1 +a +b +OK *0",
 			state:   "AUTH u p; HELLO 3 SETNAME me; CLIENT SETINFO lib-name x; CLIENT SETINFO lib-ver 1; HELLO 2; {}",
 		},
-		{
-			name: "needless password", requests: "AUTH p", replies: strings.ReplaceAll(needsNoPassword, " ", "·"),
-			state: "AUTH default p; {}",
-		},
 		{name: "reset", requests: "AUTH p; SELECT 1; MULTI; RESET", replies: "+OK +OK +OK +RESET", state: "{}"},
 		{
 			name: "transaction", requests: "WATCH a; MULTI; SET a 1; BLPOP l 0", replies: "+OK +OK +QUEUED +QUEUED",
@@ -215,6 +211,16 @@ func TestHandOver(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestPasswordThatOnlyTheFleetNeedsIsAcceptedAndCarried(t *testing.T) {
+	t.Parallel()
+	r := newRig(t, new(Shared), 5)
+	r.send(encode("AUTH p"))
+	r.answer(needsNoPassword + " configured\r\n")
+	if state := r.handOver(); state != "AUTH default p; {}" || r.toClient != keep.OK {
+		t.Errorf("the state is %s, and the client gets %q", state, r.toClient)
 	}
 }
 
@@ -423,6 +429,7 @@ func FuzzForwarding(f *testing.F) {
 	f.Add("PING\r\n\r\nBLPOP 'a' 1\r\n#\r\n", wire("+PONG "+unblockedLine), 1)
 	f.Add(encode("UNSUBSCRIBE; CLIENT; SCRIPT LOAD; XREAD BLOCK; CLIENT SETINFO"), wire("+OK +OK +OK +OK +OK"), 100)
 	f.Fuzz(func(t *testing.T, requests, replies string, piece int) {
+		replies = strings.ReplaceAll(replies, needsNoPassword, "-ERR") // That one becomes an OK.
 		r := newRig(t, new(Shared), 1+max(piece, 0)%100)
 		r.send(requests)
 		r.answer(replies)

@@ -146,6 +146,9 @@ func (a *Adapter) takeReply(toClient []byte, now time.Duration) []byte {
 		if a.pending.first().kind == discardsInstead {
 			value = a.state.failedExec(value)
 		}
+		if a.pending.first().kind == logsIn && bytes.HasPrefix(value, []byte(needsNoPassword)) {
+			value = []byte(keep.OK) // The fleet wants a password, so one login has to suit both sides.
+		}
 		a.noteReply(now)
 	}
 	if o.streams {

@@ -70,7 +70,7 @@ func (s *state) follow(shared *Shared, k kind, text, reply []byte) (replies int)
 		s.isCaching = wasCaching
 		s.enqueue(k, text, hasFailed)
 	case k == logsIn && s.login == nil && bytes.HasPrefix(reply, []byte(needsNoPassword)):
-		// Some libraries go on after that, and the fleet does want the password. Both sides accept it with the user's name.
+		// The client gets OK. Both sides accept the password if the user is named.
 		argv := shared.parse(text)
 		s.login = resp.AppendCommand(nil, argv[0], []byte("default"), argv[len(argv)-1])
 	case hasFailed:
