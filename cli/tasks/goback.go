@@ -11,6 +11,7 @@ import (
 	"valkey/cli/preflight"
 	"valkey/cli/remote"
 	"valkey/cli/report"
+	"valkey/cli/retry"
 	"valkey/cli/sentinels"
 )
 
@@ -21,6 +22,8 @@ type goBack struct {
 	formerMinSync string
 	// formerSettings has the old server's own values of the directives that the task has changed.
 	formerSettings map[string]string
+	// wasUntried is set if the way back could not be rehearsed for the plan, since the old server followed no server.
+	wasUntried bool
 }
 
 func planGoBack(ctx context.Context, r *runner, _ []string) (*plan, error) {
@@ -94,6 +97,11 @@ func (t *goBack) planHandOver(ctx context.Context, rehearsal *moveRehearsal) err
 	if !preflight.SharesLogin(primary) { // The replicas' user is among those that are copied.
 		rehearsal.gaps = slices.DeleteFunc(rehearsal.gaps, func(g moveGap) bool { return g.isLogin })
 	}
+	for _, s := range rehearsal.blind[t.fleet.record["move-from"]] {
+		t.stopFor(s.Target.Host, fmt.Sprintf("%s takes the old server for down", s), "open the firewall from the fleet to "+
+			"it, give it the fleet's password, and see that it answers PING, which it does not while its snapshots fail")
+	}
+	t.wasUntried = rehearsal.untried != "" && !rehearsal.hasOlderSentinel
 	t.includeRehearsal(rehearsal, old)
 	t.planLink(ctx)
 	return nil
@@ -206,7 +214,32 @@ func (t *goBack) link(ctx context.Context) error {
 	if err := t.makeTarget(ctx); err != nil {
 		return err
 	}
+	if t.wasUntried {
+		if err := t.wait.settle(ctx, t.rehearseLate); err != nil {
+			return err
+		}
+	}
 	return preflight.CheckTakesData(t.old.Node)
+}
+
+// rehearseLate makes up for the plan's rehearsal once the old server follows the fleet. The applications have noticed
+// nothing so far.
+func (t *goBack) rehearseLate() error {
+	x := t.rehearse()
+	if x.untried != "" {
+		return fmt.Errorf("the sentinels have not tried %s", x.untried)
+	}
+	var failures []error
+	for _, g := range x.gaps {
+		if !g.isLogin || preflight.SharesLogin(t.fleet.primary) {
+			failures = append(failures, t.unlessSkipped(g.host, g.problem, g.remedy))
+		}
+	}
+	triedFrontPorts(t.dir.presentSentinels(), t.fleet.name, x.askedAt)
+	if err := errors.Join(append(failures, t.checkFrontPorts(t.old.Node))...); err != nil {
+		return retry.Finalf("%v", err)
+	}
+	return nil
 }
 
 func (t *goBack) switchOff(ctx context.Context) error {

@@ -86,6 +86,8 @@ type moveRehearsal struct {
 	untried string
 	// oldServers has the old side's servers that any sentinel knows, other than the primary.
 	oldServers []sentinels.Row
+	// blind has the sentinels that get no proper answer from an old server, by that server's address.
+	blind map[string][]*remote.Node
 	// hasOlderSentinel is set if one that answers is of a release that rehearses no move.
 	hasOlderSentinel bool
 }
@@ -101,7 +103,7 @@ type moveGap struct {
 // rehearse has the sentinels rehearse the move. A gap counts only if a second round finds it too.
 func (m *move) rehearse() *moveRehearsal {
 	x := m.rehearseOnce()
-	if len(x.gaps) > 0 && !m.opts.dead {
+	if len(x.gaps)+len(x.blind[m.fleet.record["move-from"]]) > 0 && !m.opts.dead {
 		time.Sleep(checkAgainAfter)
 		x = m.rehearseOnce()
 	}
@@ -110,6 +112,7 @@ func (m *move) rehearse() *moveRehearsal {
 
 func (m *move) rehearseOnce() *moveRehearsal {
 	x := &moveRehearsal{askedAt: time.Now(), untried: m.taskName() + ", since no sentinel of this release answers"}
+	x.blind = map[string][]*remote.Node{}
 	asked := m.dir.presentSentinels()
 	replies, _ := askToRehearse(asked, m.fleet.name) // The health check names a sentinel that does not answer.
 	isRehearsed := false
@@ -137,6 +140,9 @@ func (m *move) taskName() string {
 func (x *moveRehearsal) add(s *remote.Node, row sentinels.Row) {
 	if row["check"] == "old-server" {
 		x.oldServers = append(x.oldServers, row)
+		if row["role"] == "unknown" {
+			x.blind[row["target"]] = append(x.blind[row["target"]], s)
+		}
 	}
 	if client.Code(row["code"]) != client.MoveRehearsal && (row["check"] != "hand-over" || row["result"] != "failed") {
 		return
