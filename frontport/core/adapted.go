@@ -1,7 +1,10 @@
 package core
 
 import (
+	"errors"
+	"io"
 	"slices"
+	"time"
 
 	"valkey/frontport/core/adapter"
 	"valkey/protocol/keep"
@@ -16,8 +19,23 @@ type adaptation struct {
 	holds bool
 	// hasAsked is set once the adapter has asked for the session's scripts in this hold.
 	hasAsked bool
-	// isClosed is set once the server has closed the connection.
+	// isClosed is set once the server has closed the connection, and has dropped no message.
 	isClosed bool
+	// tail is what the server has sent during the hold.
+	tail tail
+}
+
+// tail tells whether a server has dropped messages in closing a subscriber. It does so only if its socket is full, and
+// that socket's content then comes after the hold has begun, with the end of the connection right behind it.
+type tail struct {
+	bytes int
+	// lastAt is when the last of them were read. wasAtEnd says that the end had arrived by then.
+	lastAt   time.Duration
+	wasAtEnd bool
+}
+
+func (t *tail) isWhole(why error, now time.Duration) bool {
+	return errors.Is(why, io.EOF) && (t.bytes < socketBytesMin || !t.wasAtEnd && now-t.lastAt >= quietEndMin)
 }
 
 // Hold says whether the sentinels are about to replace an old server by a hand-over. Its sessions then send only
@@ -44,7 +62,7 @@ func (s *Session) adaptation() *adaptation {
 
 func (a *adaptation) hold(holds bool) {
 	s := a.link.session
-	a.holds, a.hasAsked = holds, false
+	a.holds, a.hasAsked, a.tail = holds, false, tail{}
 	if a.isStopped() {
 		s.dropIfAbandoned()
 	}
@@ -67,12 +85,9 @@ func (a *adaptation) send(requests []byte) {
 	a.link.socket.Write(p.translated)
 }
 
-// prepare does what a hand-over needs while the session is held.
+// prepare fetches the scripts of a session that is held.
 func (a *adaptation) prepare() {
 	s, p := a.link.session, a.link.session.pool
-	if a.adapter.Listens() && s.replies.isBackedUp() { // The server drops the messages that it has not written.
-		a.adapter.Pin()
-	}
 	if !a.hasAsked && !s.requests.endIsSent {
 		p.translated, a.hasAsked = a.adapter.AskForScripts(p.translated[:0], p.Now)
 		a.link.socket.Write(p.translated)
@@ -82,6 +97,9 @@ func (a *adaptation) prepare() {
 // receive handles bytes from the server.
 func (a *adaptation) receive(b []byte) {
 	p := a.link.session.pool
+	if a.holds && a.adapter.Listens() {
+		a.tail = tail{a.tail.bytes + len(b), p.Now, a.link.socket.HasHungUp()}
+	}
 	a.report(a.adapter.Replies(p.framed[:0], b, p.Now))
 }
 
@@ -125,8 +143,8 @@ func (a *adaptation) isTimely() bool {
 // they name the successor, so a subscriber that reads to that end has every message, and none of the successor's.
 func (a *adaptation) mayHandOver() bool {
 	s := a.link.session
-	isFormer := s.handOverWait != nil && !a.adapter.Listens()
-	return a.holds && s.phase == live && (a.isClosed || isFormer || a.adapter.Withholds())
+	hasSteppedDown := s.handOverWait != nil || a.adapter.Withholds()
+	return a.holds && s.phase == live && (a.isClosed || hasSteppedDown && !a.adapter.Listens())
 }
 
 // closed handles the end of the connection. Outside a hand-over that is the server's decision, or its crash.
@@ -136,7 +154,7 @@ func (a *adaptation) closed(why error) {
 		s.serverLost(why)
 		return
 	}
-	a.isClosed = true
+	a.isClosed = !a.adapter.Listens() || a.tail.isWhole(why, s.pool.Now)
 	a.report(nil)
 	switch {
 	case a.link.session == nil:

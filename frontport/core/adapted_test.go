@@ -4,6 +4,7 @@ import (
 	"io"
 	"net/netip"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -129,6 +130,33 @@ func TestSubscriberReadsAnOldServerToItsEnd(t *testing.T) {
 	r.client.out = nil
 	r.closeOwn()
 	r.expectResume("SUBSCRIBE", "")
+}
+
+func TestSubscriberIsClosedIfTheOldServerMayHaveDroppedMessages(t *testing.T) {
+	t.Parallel()
+	flood := strings.Repeat("*3\r\n$7\r\nmessage\r\n$1\r\na\r\n$1\r\nx\r\n", 1000)
+	for name, c := range map[string]struct {
+		isAtEnd  bool
+		quiet    time.Duration
+		end      error
+		isClosed bool
+	}{
+		"drained":               {quiet: quietEndMin, end: io.EOF},
+		"end behind the data":   {isAtEnd: true, quiet: time.Second, end: io.EOF, isClosed: true},
+		"end through a proxy":   {end: io.EOF, isClosed: true},
+		"reset after a silence": {quiet: time.Second, end: syscall.ECONNRESET, isClosed: true},
+	} {
+		r := oldRig(t, "SUBSCRIBE a\r\n", subscribed)
+		r.Hold(true)
+		r.server.hasHungUp = c.isAtEnd
+		r.answerOwn(flood)
+		r.pass(c.quiet)
+		r.server.readError = c.end
+		r.answerOwn("")
+		if r.client.hasEnded != c.isClosed || string(r.client.out) != flood {
+			t.Errorf("%s: closed is %t, after %d bytes", name, r.client.hasEnded, len(r.client.out))
+		}
+	}
 }
 
 func TestOldServerClosesSessionsWithoutAProof(t *testing.T) {

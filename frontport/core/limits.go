@@ -59,6 +59,10 @@ const (
 	// waiting to be handed over.
 	silentAfter = 150 * time.Millisecond
 
+	// socketBytesMin is less than Linux lets any socket hold. quietEndMin is more than a proxy on the way takes to pass
+	// the end of a connection on.
+	socketBytesMin = 2 << 10
+	quietEndMin    = 20 * time.Millisecond
 	// pauseMargin is how much of keep.OldPause may have passed before a front port learns of the new primary.
 	pauseMargin = 100 * time.Millisecond
 

@@ -77,6 +77,8 @@ type LinkSocket interface {
 	Socket
 	// Unacknowledged returns for how long TCP has repeated a packet in vain, and whether any bytes are undelivered.
 	Unacknowledged() (silence time.Duration, isPending bool)
+	// HasHungUp reports whether the server has closed the connection, even if unread bytes precede that end.
+	HasHungUp() bool
 	// CannotSend reports whether packets do not even leave this machine. Unacknowledged may not show that.
 	CannotSend() bool
 	// HasRepeated reports whether TCP has ever had to repeat a packet, including the first.

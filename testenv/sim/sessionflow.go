@@ -120,6 +120,7 @@ func (w *linkFlow) EndOutput()               { panic("BUG: a shared link is half
 func (w *linkFlow) Unsent() int              { return 0 }
 func (w *linkFlow) Watch(bool)               {}
 func (w *linkFlow) RoundTrip() time.Duration { return moment }
+func (w *linkFlow) HasHungUp() bool          { return false }
 func (w *linkFlow) SendRate() uint64         { return 0 }
 func (w *linkFlow) LimitUnsent(int)          {}
 func (w *linkFlow) HasRepeated() bool        { return false }

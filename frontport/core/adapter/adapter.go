@@ -102,9 +102,6 @@ func (a *Adapter) IsLost() bool { return a.phase == lost }
 // Listens reports whether the session has subscriptions.
 func (a *Adapter) Listens() bool { return a.state.listens() }
 
-// Pin keeps the session from being handed over.
-func (a *Adapter) Pin() { a.state.isPinned = true }
-
 // HandOver appends the frames that send the session to the next primary. It appends none unless the replies prove
 // which requests have run. The caller vouches that the server's successor has all its writes, and that a subscriber
 // has got all of its messages.
