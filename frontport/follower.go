@@ -124,6 +124,8 @@ type follower struct {
 	timeouts atomic.Pointer[core.Timeouts]
 	// isMoving is set while the fleet has an old server.
 	isMoving atomic.Bool
+	// isPrepared is set while all sentinels that have answered would prepare the front ports for a move's hand-over.
+	isPrepared atomic.Bool
 
 	names   names.Book
 	members members

@@ -21,6 +21,9 @@ func (s *source) noteHold(primary string) {
 
 // publishHold tells the loops whether a sentinel announces a hold for the present route.
 func (f *follower) publishHold() {
+	f.isPrepared.Store(!slices.ContainsFunc(f.sources, func(s *source) bool {
+		return s.up && s.before != "" && !s.roster.PreparesMove
+	}))
 	r := f.route.Load()
 	holds := r.primary != "" && slices.ContainsFunc(f.sources, func(s *source) bool {
 		return s.held == r.primary && time.Since(s.heldAt) < holdMax && !f.tracker.IsStranger(s.Address)

@@ -186,7 +186,7 @@ func (s *Sentinel) roster(name string) (r checkin.Roster) {
 		}
 	}
 	r.IsCurrent = s.standing.InContact && r.Has(r.Self)
-	r.Holds, _ = s.monitor.Holds(name)
+	r.Holds, r.PreparesMove = s.monitor.Holds(name)
 	servers, _ := s.monitor.Answering(name)
 	for _, a := range servers[:min(len(servers), checkin.ListedMax)] {
 		r.Servers = append(r.Servers, dialable(a))

@@ -187,17 +187,21 @@ func TestOldServerClosesSessionsWithoutAProof(t *testing.T) {
 
 func TestSubscriberGoesBackOnlyWithinThePause(t *testing.T) {
 	t.Parallel()
-	for delay, isClosed := range map[time.Duration]bool{keep.OldPause / 2: false, keep.OldPause: true} {
+	for _, c := range []struct {
+		delay            time.Duration
+		pauses, isClosed bool
+	}{{keep.OldPause / 2, true, false}, {keep.OldPause, true, true}, {0, false, true}} {
 		r := liveRig(t, progressFrame(keep.Listens))
 		r.watcher.stall = 0 // The rig begins with an hour without pings.
 		r.answer(frame(keep.KindState, "SUBSCRIBE a\r\nKEEPSESSION '{\"history\":\"h\"}'\r\n") + progressFrame(keep.Moved))
-		r.lacksLinks, r.adapts = true, true
+		r.lacksLinks, r.adapts, r.OldServerPauses = true, true, c.pauses
 		r.Reroute(nil)
-		r.pass(delay)
+		r.EndTurn()
+		r.pass(c.delay)
 		r.connectOwn()
 		r.answerOwn(subscribed)
-		if r.client.hasEnded != isClosed || len(r.client.out) > 0 {
-			t.Errorf("after %v: closed is %v, and the client gets %q", delay, r.client.hasEnded, r.client.out)
+		if r.client.hasEnded != c.isClosed || len(r.client.out) > 0 {
+			t.Errorf("%+v: closed is %v, and the client gets %q", c, r.client.hasEnded, r.client.out)
 		}
 	}
 }

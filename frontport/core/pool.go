@@ -23,6 +23,8 @@ type Pool struct {
 	MaxLinks int
 	// Unavailable is for how long the primary has said that it does not serve, or 0.
 	Unavailable time.Duration
+	// OldServerPauses says that the sentinels make an old server keep keep.OldPause when it takes over.
+	OldServerPauses bool
 	// HeardAt is when the primary last sent something on a shared link. Only the pool sets it.
 	HeardAt time.Duration
 
