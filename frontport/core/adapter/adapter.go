@@ -106,7 +106,7 @@ func (a *Adapter) Listens() bool { return a.state.listens() }
 // which requests have run. The caller vouches that the server's successor has all its writes, and that a subscriber
 // has got all of its messages.
 func (a *Adapter) HandOver(frames []byte, now time.Duration) []byte {
-	if a.phase != live || a.input.isOpaque || !a.state.isMovable() || !a.isProven() {
+	if a.phase != live || a.input.isOpaque || !a.state.isMovable() || a.lacksCheckedScript() || !a.isProven() {
 		return frames
 	}
 	r := a.state.residue(a.id)

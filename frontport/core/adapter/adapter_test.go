@@ -106,7 +106,10 @@ func (r *rig) handOver() string {
 	return strings.Replace(strings.Join(requests, "; "), usualResidue, "{", 1)
 }
 
-const unblockedLine = "-UNBLOCKED·force·unblock·from·blocking·operation"
+const (
+	unblockedLine = "-UNBLOCKED·force·unblock·from·blocking·operation"
+	digestOfA     = "86f7e437faa5a7fce15d1ddcb9eaeaea377667b8"
+)
 
 func TestHandOver(t *testing.T) {
 	t.Parallel()
@@ -172,6 +175,12 @@ func TestHandOver(t *testing.T) {
 		},
 		{
 			name: "scripts", requests: "SCRIPT LOAD a; EVAL wrong 0; EVAL a 0", replies: "$1 x -ERR :1",
+			state: "SCRIPT LOAD a; {}",
+		},
+		{name: "relies on it", requests: "SCRIPT EXISTS " + digestOfA + "; MULTI", replies: "*1 :1 +OK", state: "closed"},
+		{name: "is done", requests: "SCRIPT EXISTS " + digestOfA + "; MULTI; EXEC", replies: "*1 :1 +OK *0", state: "{}"},
+		{
+			name: "has loaded it", requests: "SCRIPT EXISTS " + digestOfA + "; SCRIPT LOAD a", replies: "*1 :0 $1 x",
 			state: "SCRIPT LOAD a; {}",
 		},
 		{
@@ -303,12 +312,11 @@ func TestWithheldErrorPassesIfThePrimaryStays(t *testing.T) {
 
 func TestScriptIsFetchedByItsDigest(t *testing.T) {
 	t.Parallel()
-	const digest = "86f7e437faa5a7fce15d1ddcb9eaeaea377667b8" // of "a"
 	shared := new(Shared)
 	first, second := newRig(t, shared, 3), newRig(t, shared, 3)
 	var asked string
 	for _, r := range []*rig{first, second} {
-		r.send(encode("EVALSHA " + digest + " 0"))
+		r.send(encode("EVALSHA " + digestOfA + " 0"))
 		if _, isDone := r.AskForScripts(nil, 0); isDone {
 			t.Fatal("it asks behind a request that may block")
 		}
@@ -317,7 +325,7 @@ func TestScriptIsFetchedByItsDigest(t *testing.T) {
 		asked += string(requests)
 	}
 	first.answer(wire("$1 a"))
-	if state := second.handOver(); asked != encode("SCRIPT SHOW "+digest) || first.toClient != wire(":1") ||
+	if state := second.handOver(); asked != encode("SCRIPT SHOW "+digestOfA) || first.toClient != wire(":1") ||
 		state != "SCRIPT LOAD a; {}" {
 		t.Errorf("it asks %q, the client gets %q, and the state is %s", asked, first.toClient, state)
 	}
@@ -409,9 +417,8 @@ func TestArrival(t *testing.T) {
 }
 
 func TestForwardingAllocatesNothing(t *testing.T) {
-	const digest = "86f7e437faa5a7fce15d1ddcb9eaeaea377667b8"
 	r := newRig(t, new(Shared), 1<<20)
-	requests := []byte(encode("GET a; EVALSHA " + digest + " 0; EVAL a 0; MULTI; SET a 1; EXEC; BLPOP l 1"))
+	requests := []byte(encode("GET a; EVALSHA " + digestOfA + " 0; EVAL a 0; MULTI; SET a 1; EXEC; BLPOP l 1"))
 	replies := []byte(wire("$1 a :1 :1 +OK +QUEUED *1 +OK *-1"))
 	var scratch []byte
 	if allocations := testing.AllocsPerRun(100, func() {

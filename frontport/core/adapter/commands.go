@@ -13,6 +13,8 @@ const (
 	// definesScript has a script's body, and callsScript its digest.
 	definesScript
 	callsScript
+	// checksScripts asks whether scripts are cached.
+	checksScripts
 	unwatches
 	// showsScript is the adapter's own SCRIPT SHOW.
 	showsScript
@@ -128,6 +130,8 @@ func kindOfScript(subcommand []byte) kind {
 	switch string(subcommand) {
 	case "load":
 		return definesScript
+	case "exists":
+		return checksScripts
 	case "debug":
 		return obscures
 	}

@@ -134,7 +134,7 @@ func (a *Adapter) forward(toServer, text []byte, argv [][]byte, now time.Duratio
 		r.kind = ordinary
 	}
 	in.followTransaction(r.kind, uint64(n))
-	isNeeded := r.kind.changesState() || r.kind == definesScript || r.kind == callsScript
+	isNeeded := r.kind.changesState() || r.kind == definesScript || r.kind == callsScript || r.kind == checksScripts
 	if !isNeeded && (!isQueued || in.transactionBytes == 0 || in.hasLongTransaction()) {
 		text = nil
 	}

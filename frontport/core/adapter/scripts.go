@@ -94,6 +94,22 @@ func (s *state) useScript(used *script) {
 	s.scripts[used] = struct{}{}
 }
 
+func (s *state) check(all *scripts, digests [][]byte) {
+	for _, digest := range digests {
+		name := string(bytes.ToLower(digest))
+		s.checked = append(s.checked, name)
+		s.useScript(all.withDigest(name))
+	}
+}
+
+// lacksCheckedScript reports whether the client may count on a script that the session cannot take along.
+func (a *Adapter) lacksCheckedScript() bool {
+	return slices.ContainsFunc(a.state.checked, func(digest string) bool {
+		s := a.shared.scripts.byDigest[digest]
+		return s == nil || s.body == ""
+	})
+}
+
 func (s *state) sortedScripts() []*script {
 	return slices.SortedFunc(maps.Keys(s.scripts), func(a, b *script) int { return cmp.Compare(a.digest, b.digest) })
 }

@@ -19,6 +19,9 @@ type state struct {
 	settings      []setting
 	subscriptions [len(subscribeCommands)]map[string]struct{}
 	scripts       map[*script]struct{}
+	// checked has the digests that the last command has asked about. The client relies on the answer until the end of
+	// its next command or transaction, which would run by half without those scripts.
+	checked []string
 
 	// queued has the requests of the open transaction.
 	queued          []byte
@@ -58,8 +61,8 @@ func (s *state) follow(shared *Shared, k kind, text, reply []byte) (replies int)
 	if !hasFailed && (k == definesScript || k == callsScript) {
 		s.useScript(shared.scripts.add(k, shared.parse(text)))
 	}
-	wasCaching := s.isCaching
-	s.isCaching = false
+	wasCaching, checked := s.isCaching, s.checked
+	s.isCaching, s.checked = false, nil
 	switch {
 	case k == resets && !hasFailed:
 		*s = state{isPinned: s.isPinned}
@@ -67,7 +70,7 @@ func (s *state) follow(shared *Shared, k kind, text, reply []byte) (replies int)
 		s.isWatching = s.isWatching && !s.isInTransaction && hasFailed
 		s.queued, s.isInTransaction, s.isAborted, s.lacksQueued = emptied(s.queued, idleBytesMax), false, false, false
 	case s.isInTransaction:
-		s.isCaching = wasCaching
+		s.isCaching, s.checked = wasCaching, checked
 		s.enqueue(k, text, hasFailed)
 	case k == logsIn && s.login == nil && bytes.HasPrefix(reply, []byte(needsNoPassword)):
 		// The client gets OK. Both sides accept the password if the user is named.
@@ -75,7 +78,11 @@ func (s *state) follow(shared *Shared, k kind, text, reply []byte) (replies int)
 		s.login = resp.AppendCommand(nil, argv[0], []byte("default"), argv[len(argv)-1])
 	case hasFailed:
 	case k == begins:
-		s.isInTransaction, s.isCaching = true, wasCaching
+		s.isInTransaction, s.isCaching, s.checked = true, wasCaching, checked
+	case k == checksScripts:
+		s.check(&shared.scripts, shared.parse(text)[2:])
+	case k == definesScript && len(checked) > 0: // The client loads those that were missing.
+		s.checked = checked
 	case k == watches, k == unwatches:
 		s.isWatching = k == watches
 	case k == subscribes, k == unsubscribes:
