@@ -436,7 +436,8 @@ func FuzzForwarding(f *testing.F) {
 	f.Add("PING\r\n\r\nBLPOP 'a' 1\r\n#\r\n", wire("+PONG "+unblockedLine), 1)
 	f.Add(encode("UNSUBSCRIBE; CLIENT; SCRIPT LOAD; XREAD BLOCK; CLIENT SETINFO"), wire("+OK +OK +OK +OK +OK"), 100)
 	f.Fuzz(func(t *testing.T, requests, replies string, piece int) {
-		replies = strings.ReplaceAll(replies, needsNoPassword, "-ERR") // That one becomes an OK.
+		requests = strings.ReplaceAll(strings.ToUpper(requests), "SCAN", "SPAN") // A cursor may be replaced.
+		replies = strings.ReplaceAll(replies, needsNoPassword, "-ERR")           // That one becomes an OK.
 		r := newRig(t, new(Shared), 1+max(piece, 0)%100)
 		r.send(requests)
 		r.answer(replies)

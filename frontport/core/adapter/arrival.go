@@ -5,10 +5,10 @@ import (
 	"cmp"
 	"encoding/json"
 	"slices"
-	"strconv"
 	"time"
 
 	"valkey/frontend/resp"
+	"valkey/internal/integer"
 	"valkey/protocol/keep"
 )
 
@@ -40,9 +40,7 @@ type arrival struct {
 	// optional says of each unanswered request of the state whether the session can do without it.
 	optional []bool
 
-	// hasMoved is set if the session has had another server.
-	hasMoved bool
-	// failsExec is set while it watches keys on that server.
+	// failsExec is set while the session watches keys on its last server.
 	failsExec bool
 	// wait is what remains of the timeout of its first request, or 0.
 	wait time.Duration
@@ -54,8 +52,8 @@ func (a *Adapter) takeHandshake(toServer, text []byte, argv [][]byte, now time.D
 	switch {
 	case len(argv) == 0:
 	case a.phase == greeting:
-		v.hasMoved = string(argv[len(argv)-1]) == keep.Resume
-		a.phase, v.owesInvitation, v.hasState = restoring, v.hasMoved, !v.hasMoved
+		resumes := string(argv[len(argv)-1]) == keep.Resume
+		a.phase, v.owesInvitation, v.hasState = restoring, resumes, !resumes
 	case string(argv[0]) == keep.Command:
 		v.hasState = true
 		if json.Unmarshal(argv[len(argv)-1], &v.residue) != nil {
@@ -128,9 +126,6 @@ func (a *Adapter) accept(frames []byte) []byte {
 
 // amend appends another request in place of argv, if that would mean something else here than on the last server.
 func (v *arrival) amend(toServer []byte, r *request, argv [][]byte, isQueued bool) (_ []byte, isAmended bool) {
-	if !v.hasMoved {
-		return toServer, false
-	}
 	wait := v.wait
 	v.wait = 0
 	switch {
@@ -149,7 +144,7 @@ func (v *arrival) amend(toServer []byte, r *request, argv [][]byte, isQueued boo
 }
 
 // restartScan begins again if a server of the fleet has made the cursor. The old server would take it for one of its
-// own, and miss elements.
+// own, and miss elements. Its own are that large only in a table of a billion elements.
 func restartScan(toServer []byte, argv [][]byte) (_ []byte, isAmended bool) {
 	at := 2
 	if is(argv[0], "scan") {
@@ -158,7 +153,7 @@ func restartScan(toServer []byte, argv [][]byte) (_ []byte, isAmended bool) {
 	if at >= len(argv) {
 		return toServer, false
 	}
-	if cursor, err := strconv.ParseUint(string(argv[at]), 10, 64); err != nil || cursor/keep.CursorMark != 1 {
+	if cursor, ok := integer.Parse(argv[at]); !ok || cursor/keep.CursorMark != 1 {
 		return toServer, false
 	}
 	argv = slices.Clone(argv)
