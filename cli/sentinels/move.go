@@ -52,10 +52,11 @@ func moveOf(primary Row) *move {
 func (m *move) String() string {
 	switch subject := "the old server " + m.From; {
 	case m.isStranded && m.OtherPrimary != "":
-		return subject + " does not answer, and " + m.OtherPrimary + " seems to have replaced it: have the fleet follow that"
+		return subject + " does not answer, and " + m.OtherPrimary + " is a primary whose data may be older than the " +
+			"fleet's: bring the old server back, or have the fleet follow that only if the applications have gone on there"
 	case m.isStranded && len(m.replicas) > 0:
 		return subject + " does not answer: bring it back, or promote " + strings.Join(m.replicas, " or ") +
-			", which the fleet then follows; or stop the whole old side, and run cut-over --dead"
+			", which the fleet then follows if it lacks nothing; or stop the whole old side, and run cut-over --dead"
 	case m.isStranded:
 		return subject + " does not answer: bring it back, or if no other old server has taken over, run cut-over --dead"
 	case m.OldServer == "":

@@ -57,6 +57,9 @@ func planCutOver(ctx context.Context, r *runner, _ []string) (*plan, error) {
 	default:
 		t.planHandOver(ctx)
 	}
+	if m.fleet.record["paused-by"] != "" && !r.opts.dead { // The sentinels would give the primary no set to lead.
+		p.require(m.fleet.errPaused())
+	}
 	if slices.ContainsFunc(t.own, func(n *remote.Node) bool { return !isAnnounced(n) }) {
 		p.addRecovery(func(context.Context) error { return t.setOnEach("replica-announced", "yes") },
 			"let the sentinels name the fleet's replicas to clients")
