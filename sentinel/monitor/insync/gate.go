@@ -74,9 +74,13 @@ func (v *Situation) inSync(s *Server) bool {
 	return n >= 0 && s.strict() && !v.Agreed.Set.Members[n].Since.Above(s.Report.Last.Number)
 }
 
-// aheadOf returns a server that answers and has a write that s lacks, or nil.
+// aheadOf returns a server that answers and has a write that s lacks, or nil. After the end of strict mode, a replica
+// that follows s has none. Its report may say otherwise, since a full sync from Redis or Valkey gives s no ancestry.
 func (v *Situation) aheadOf(s *Server) *Server {
-	return v.find(func(t *Server) bool { return t.Answers && t.isAheadOf(s) })
+	return v.find(func(t *Server) bool {
+		follows := s == v.Primary && t.KeepsUp && v.isReleased(t.Report.Last.Number)
+		return t.Answers && !follows && t.isAheadOf(s)
+	})
 }
 
 // isOvertaken reports whether a failover to the in-sync replica s would lose writes for no gain: another server has

@@ -28,6 +28,24 @@ func lose(keys uint64, servers ...*Server) {
 	}
 }
 
+func TestFollowerIsNotAheadAfterTheEndOfStrictMode(t *testing.T) {
+	for _, c := range []struct{ isReleased, follows, isAhead bool }{
+		{isReleased: true, follows: true}, {isReleased: true, isAhead: true}, {follows: true, isAhead: true},
+	} {
+		v := afterPowerCut()
+		v.a.Report = syncset.Report{Run: "a", Data: "a", Min: 1, Offset: 900} // as after a full sync from Valkey
+		for _, s := range []*Server{v.b, v.c, v.d} {
+			s.Report.Unprotected, s.KeepsUp = 200, c.follows
+		}
+		if c.isReleased {
+			v.Agreed.Set.Members = nil
+		}
+		if isAhead := v.aheadOf(v.a) != nil; isAhead != c.isAhead {
+			t.Errorf("%+v: a replica is ahead: %t", c, isAhead)
+		}
+	}
+}
+
 func TestGateOfAClaim(t *testing.T) {
 	allDamaged := func(v *scene) { lose(5, v.a, v.b, v.d); lose(9, v.c) }
 	for name, c := range map[string]struct {
