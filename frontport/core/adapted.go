@@ -45,6 +45,7 @@ func (p *Pool) Hold(holds bool) {
 		return
 	}
 	p.holds = holds
+	p.adapters.BeginHold()
 	for _, s := range slices.Clone(p.sessions) {
 		if a := s.adaptation(); a != nil && s.handOverWait == nil {
 			a.hold(holds)

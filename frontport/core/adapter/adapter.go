@@ -116,9 +116,10 @@ func (a *Adapter) HandOver(frames []byte, now time.Duration) []byte {
 		}
 	}
 	p := a.progress()
+	isIdle := p.Flags.Has(keep.Idle) && len(a.input.partial) == 0 && len(a.state.checked) == 0
 	p.Flags = p.Flags&^(keep.Idle|keep.Listens) | keep.Moved
 	a.phase = ended
-	return p.Append(keep.AppendFrame(frames, keep.KindState, a.state.script(r)))
+	return p.Append(keep.AppendFrame(frames, keep.KindState, a.state.script(r, isIdle)))
 }
 
 // isProven reports whether all unanswered requests can go to the successor, since they have not run or may run again.

@@ -331,6 +331,27 @@ func TestScriptIsFetchedByItsDigest(t *testing.T) {
 	}
 }
 
+func TestOnlyAFewIdleSessionsCarryOneScript(t *testing.T) {
+	t.Parallel()
+	shared := new(Shared)
+	carries := func(held string) bool {
+		r := newRig(t, shared, 100)
+		r.send(encode("EVAL a 0"))
+		r.answer(wire(":1"))
+		r.Hold(nil, true, 0)
+		r.send(held)
+		return strings.Contains(r.handOver(), "SCRIPT LOAD")
+	}
+	for i := range 2 * carriersMax {
+		if carries("") != (i < carriersMax) {
+			t.Errorf("idle session %d carries the script: %t", i, i >= carriersMax)
+		}
+	}
+	if !carries(encode("MULTI")) {
+		t.Error("a session that waits counts on others")
+	}
+}
+
 func TestArrival(t *testing.T) {
 	t.Parallel()
 	const subscribed = "*3 $9 subscribe $1 a :1"

@@ -16,6 +16,8 @@ const (
 	// scriptsMax and scriptBytesMax limit the scripts that an event loop remembers.
 	scriptsMax     = 1000
 	scriptBytesMax = 8 << 20
+	// carriersMax is how many idle sessions of an event loop take one script along.
+	carriersMax = 8
 	// carriedScriptBytesMax limits those that one session takes to the next primary.
 	carriedScriptBytesMax = 1 << 20
 

@@ -22,6 +22,8 @@ type script struct {
 	body string
 	// isAsked is set while a session asks the server for the body.
 	isAsked bool
+	// carriers counts the sessions that have taken it along in this hold.
+	carriers int
 }
 
 // scripts has those that the sessions of an event loop have used, up to scriptsMax and scriptBytesMax.
@@ -114,10 +116,20 @@ func (s *state) sortedScripts() []*script {
 	return slices.SortedFunc(maps.Keys(s.scripts), func(a, b *script) int { return cmp.Compare(a.digest, b.digest) })
 }
 
-func (s *state) appendScripts(requests []byte) []byte {
+// BeginHold must be called before the adapters' Hold.
+func (s *Shared) BeginHold() {
+	for _, each := range s.scripts.byDigest {
+		each.carriers = 0
+	}
+}
+
+// appendScripts appends the requests that load the session's scripts. A session that isIdle leaves out those that
+// enough others bring before it, or thousands of them would each load the same.
+func (s *state) appendScripts(requests []byte, isIdle bool) []byte {
 	room := carriedScriptBytesMax
 	for _, each := range s.sortedScripts() {
-		if each.body != "" && len(each.body) <= room {
+		if each.body != "" && len(each.body) <= room && (!isIdle || each.carriers < carriersMax) {
+			each.carriers++
 			requests, room = resp.AppendCommand(requests, "SCRIPT", "LOAD", each.body), room-len(each.body)
 		}
 	}

@@ -217,12 +217,12 @@ func (s *state) residue(id uint64) residue {
 }
 
 // script returns the requests that rebuild the session, in the form of a keep.KindState frame.
-func (s *state) script(r residue) []byte {
+func (s *state) script(r residue, isIdle bool) []byte {
 	outline := keep.Outline{Requests: slices.Clone(s.login)}
 	for _, each := range s.settings {
 		outline.Requests = append(outline.Requests, each.request...)
 	}
-	outline.Requests = s.appendScripts(outline.Requests)
+	outline.Requests = s.appendScripts(outline.Requests, isIdle)
 	var lists keep.Lists
 	for i, names := range s.subscriptions {
 		lists[i] = slices.Sorted(maps.Keys(names))
