@@ -59,6 +59,9 @@ func (x *rehearsed) addMove(r *runner, name string, askedAt time.Time) error {
 	if other := f.record["move-other-primary"]; other != "" {
 		x.addMoveGap("the old side has a second primary, "+other, "stop it")
 	}
+	if x.follows && f.record["paused-by"] != "" {
+		x.addMoveGap("cut-over would fail, since failovers are paused", "run SENTINEL RESUME "+name)
+	}
 	isRehearsed := func(row sentinels.Row) bool { return row["check"] == "move" && row["result"] != "untried" }
 	if !slices.ContainsFunc(x.findings, isRehearsed) {
 		x.warnings = append(x.warnings, frontWarnings(frontPortsAt(r.dir.sentinels, name))...)

@@ -197,11 +197,17 @@ func (t *cutOver) makeCandidates() error {
 	isChosen := func(n *remote.Node) bool {
 		return !slices.Contains([]string{"", "0", usualPriority}, n.Info["slave_priority"])
 	}
-	if slices.ContainsFunc(t.own, isChosen) {
+	shunned := those(t.own, func(n *remote.Node) bool { return n.Info["slave_priority"] == "0" })
+	if !slices.ContainsFunc(t.own, isChosen) {
+		t.hasRaisedPriority = true
+		return t.setPriority(usualPriority)
+	}
+	if len(t.own)-len(shunned) > 1 {
 		return nil
 	}
+	// The operator has only chosen the successor, and strict mode needs a replica that may be promoted too.
 	t.hasRaisedPriority = true
-	return t.setPriority(usualPriority)
+	return setOn(shunned, "replica-priority", usualPriority)
 }
 
 // retireOld never fails, because the fleet has the clients by now, and needs the next step.

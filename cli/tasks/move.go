@@ -254,9 +254,11 @@ func (m *move) setPriority(value string) error {
 }
 
 // setOnEach sets and saves a directive on all of the fleet's servers that take it.
-func (m *move) setOnEach(name, value string) error {
+func (m *move) setOnEach(name, value string) error { return setOn(m.own, name, value) }
+
+func setOn(servers []*remote.Node, name, value string) error {
 	var failures []error
-	for _, n := range m.own {
+	for _, n := range servers {
 		err := n.Order("CONFIG", "SET", name, value)
 		if err == nil && n.Info["config_file"] != "" {
 			err = n.Order("CONFIG", "REWRITE")
