@@ -50,7 +50,7 @@ func TestOldServerTakesOverWithAPauseAndKeepsItsClients(t *testing.T) {
 	}
 	e.infos[serverC] += promotedInfo
 	e.advance(time.Second)
-	e.expect("send "+serverC+" [[CLIENT PAUSE 3000 WRITE]]",
+	e.expect("send "+serverC+" [[CLIENT PAUSE 3000 WRITE]]\nsend "+serverC+" [[CONFIG REWRITE]]",
 		"send "+serverC+" [[MULTI] [CLIENT UNPAUSE] [CLIENT PAUSE 500 WRITE] [EXEC]]",
 		"no send "+serverC+" [[MULTI] [CONFIG REWRITE] [CLIENT KILL")
 }

@@ -17,6 +17,8 @@ const (
 	// that does not confirm the hold, since the clients of the others are waiting.
 	holdWait = 200 * time.Millisecond
 	holdMax  = time.Second
+	// separationMax ends the wait for an old server to obey awaitsSubscribers.
+	separationMax = time.Second
 	// unannouncedPauseMax ends the pause of an old server whose promotion no driver announces.
 	unannouncedPauseMax = 3 * time.Second
 )
@@ -63,6 +65,10 @@ func (d *Driver) awaitsSubscribers(fo *ledger.Failover, candidate *observe.Serve
 	}
 	if d.state.separatesSince == 0 {
 		d.state.separatesSince = f.Now
+		if old == candidate { // Saving its role holds it up, which must be over when the subscribers come.
+			old.Order(nil, command)
+			command = []string{"CONFIG", "REWRITE"}
+		}
 		old.Order(func(string) {
 			if d.stillAt(fo) {
 				d.state.isSeparated = true
@@ -70,14 +76,13 @@ func (d *Driver) awaitsSubscribers(fo *ledger.Failover, candidate *observe.Serve
 			}
 		}, command)
 	}
-	return !f.Timer.Due(d.state.separatesSince + announceMax)
+	return !f.Timer.Due(d.state.separatesSince + separationMax)
 }
 
 // welcome ends the switchover to an old server once that is announced. Its clients are the sessions that have just
 // arrived, so none is disconnected. A pause cannot be shortened, only replaced.
 func welcome(old *observe.Server) {
 	old.Order(nil, []string{"MULTI"}, []string{"CLIENT", "UNPAUSE"}, pause(keep.OldPause), []string{"EXEC"})
-	old.Order(nil, []string{"CONFIG", "REWRITE"})
 }
 
 func pause(d time.Duration) []string {
