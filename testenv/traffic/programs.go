@@ -22,6 +22,8 @@ type Target struct {
 	URL string
 	// Sentinels is only for Python.
 	Sentinels []string
+	// CAFile is the authority that the client trusts, for a URL with the scheme rediss.
+	CAFile string
 	// Timeout is the time after which the library repeats a command. With 0 it has its default.
 	Timeout time.Duration
 }
@@ -29,7 +31,10 @@ type Target struct {
 // HasPython reports whether redis-py and Celery are installed.
 func HasPython() bool { return exec.Command(python, "-c", "import celery, redis").Run() == nil }
 
-// Python runs a client until the test ends. Its kind is "counter", "queue" or "channel" on redis-py, or "celery".
+// HasRQ reports whether RQ is installed.
+func HasRQ() bool { return exec.Command(python, "-c", "import rq").Run() == nil }
+
+// Python runs a client until the test ends. Its kind is "counter", "queue" or "channel" on redis-py, "celery" or "rq".
 func (a *Application) Python(t testing.TB, kind string, to Target) {
 	t.Helper()
 	a.spawn(t, "Python "+kind, to, exec.Command(python, "application.py", kind))
@@ -56,6 +61,9 @@ func (a *Application) spawn(t testing.TB, name string, to Target, cmd *exec.Cmd)
 	cmd.Dir = filepath.Join(root, "testenv/traffic/testdata")
 	cmd.Env = append(os.Environ(), "REDIS_URL="+to.URL, "SENTINELS="+strings.Join(to.Sentinels, " "),
 		fmt.Sprint("PACE_SECONDS=", a.Pace.Seconds()), fmt.Sprint("TIMEOUT_SECONDS=", to.Timeout.Seconds()))
+	if to.CAFile != "" {
+		cmd.Env = append(cmd.Env, "SSL_CERT_FILE="+to.CAFile) // OpenSSL reads it, in Python and in Ruby.
+	}
 	cmd.ExtraFiles = []*os.File{childEnd}
 	testenv.Spawn(t, cmd)
 	account := a.Open(name)

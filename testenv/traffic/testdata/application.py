@@ -1,6 +1,6 @@
 """An application for programs.go, which explains its variables and its reports.
 
-The argument is counter, queue, channel or celery.
+The argument is counter, queue, channel, celery or rq.
 """
 
 import contextlib
@@ -9,6 +9,7 @@ import logging
 import multiprocessing
 import os
 import signal
+import ssl
 import sys
 import threading
 import time
@@ -43,14 +44,14 @@ def repeat(step):
         time.sleep(PACE_SECONDS)
 
 
-def start_producer(send):
+def start_producer(send, runner=threading.Thread):
     def produce(number):
         ROOM.acquire(timeout=1)  # A lost item never gives its room back.
         report("began", number)
         send(number)
         report("sent", number)
 
-    threading.Thread(target=repeat, args=[produce], daemon=True).start()
+    runner(target=repeat, args=[produce], daemon=True).start()
 
 
 def receive(number):
@@ -111,7 +112,7 @@ class Complaints(logging.Handler):
     """A worker tells of a broken connection only in its log."""
 
     def emit(self, record):
-        report("failed", record.getMessage())
+        report("failed", self.format(record))
 
 
 def run_celery():
@@ -119,6 +120,8 @@ def run_celery():
 
     app = celery.Celery(broker=";".join(f"sentinel://{address}{URL_PARTS.path}" for address in SENTINELS) or URL)
     app.conf.broker_transport_options = {"master_name": URL_PARTS.hostname, **OPTIONS}
+    if URL_PARTS.scheme == "rediss":  # By default Celery accepts any certificate.
+        app.conf.broker_use_ssl = {"ssl_cert_reqs": ssl.CERT_REQUIRED}
 
     @app.task
     def job(number):
@@ -132,4 +135,20 @@ def run_celery():
     app.worker_main(["--quiet", "worker"])
 
 
-{"counter": run_counter, "queue": run_queue, "channel": run_channel, "celery": run_celery}[sys.argv[1]]()
+def run_rq():
+    import rq
+
+    queue = rq.Queue(KEY, connection=connect())
+    # The worker forks for each job, and a child would inherit the locks that a producing thread holds.
+    start_producer(lambda number: queue.enqueue("__main__.receive", number), multiprocessing.Process)
+    logging.getLogger("rq.worker").addHandler(Complaints(logging.WARNING))
+    # The thread that listens for the worker's commands ends at its first error, and the worker carries on without it.
+    threading.excepthook = lambda failure: report("failed", failure.exc_value)
+    try:
+        rq.Worker([queue], connection=queue.connection).work()
+    finally:
+        report("failed", "the worker has ended")
+
+
+KINDS = {"counter": run_counter, "queue": run_queue, "channel": run_channel, "celery": run_celery, "rq": run_rq}
+KINDS[sys.argv[1]]()
