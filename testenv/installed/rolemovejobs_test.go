@@ -61,6 +61,7 @@ func moveJobs(t *testing.T, from origin, hasTLS bool) {
 	old.start(from.hasSentinels)
 	s.vars.MoveFrom = old.primary.address()
 	s.apply("the first run", true)
+	s.task("check")
 
 	jobs := startJobs(t, target)
 	var outcomes []traffic.Outcome
