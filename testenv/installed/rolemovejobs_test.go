@@ -29,7 +29,8 @@ type origin struct {
 	goesBack     bool
 }
 
-// TestRoleMovesJobs follows docs/guide/move.md while RQ, Celery and Sidekiq run jobs through their front port.
+// TestRoleMovesJobs follows docs/guide/move.md while RQ, Celery and Sidekiq run jobs through their front port. It
+// judges no pause, since that includes a job's time in its queue, and RQ falls behind on a busy machine.
 func TestRoleMovesJobs(t *testing.T) {
 	for _, from := range []origin{
 		{program: testenv.Redis, server: "redis-server"},
@@ -67,8 +68,9 @@ func moveJobs(t *testing.T, from origin, hasTLS bool) {
 	var outcomes []traffic.Outcome
 	check := func(step string) {
 		t.Helper()
-		outcomes = append(outcomes, jobs.Check(t, step))
-		t.Logf("%s  %s", columns(outcomes[len(outcomes)-1]), step)
+		o := jobs.Check(t, step)
+		outcomes = append(outcomes, o)
+		t.Logf("%s  %s (%s)", columns(o), step, o.Client)
 	}
 	t.Log(outcomeHeading)
 	s.task("check")
