@@ -67,7 +67,8 @@ func (a *adaptation) hold(holds bool) {
 	if a.isStopped() {
 		s.dropIfAbandoned()
 	}
-	if p := s.pool; a.link.session != nil {
+	if a.link.session != nil {
+		p := s.pool
 		p.translated = a.adapter.Hold(p.translated[:0], holds, p.Now)
 		if len(p.translated) > 0 {
 			a.link.socket.Write(p.translated)
