@@ -104,6 +104,32 @@ func moveInAndBack(t *testing.T, program testenv.Program) {
 	keeps(t, op.namedPrimary(), w, "the move")
 }
 
+func TestAbandonAMove(t *testing.T) {
+	t.Parallel()
+	for _, program := range []testenv.Program{testenv.Ours, testenv.Valkey, testenv.Redis} {
+		t.Run(program.String(), func(t *testing.T) {
+			t.Parallel()
+			op, old := newMovingFleet(t, program)
+			says(t, old, "OK", "SET", "order", "before")
+			op.succeeds("cut-over", "--yes")
+			says(t, op.namedPrimary(), "OK", "SET", "order", "after")
+			want, hasWayBack := "before", !strings.Contains(op.ask(old, "INFO", "server"), "redis_version:7.0")
+			if hasWayBack {
+				want = "after"
+				op.succeeds("go-back", "--yes")
+			}
+			op.check(op.Kill(syscall.SIGTERM, slices.Concat(op.Sentinels, op.Servers[1:])...))
+			if !hasWayBack {
+				op.ask(old, "REPLICAOF", "NO", "ONE")
+				op.ask(old, "CONFIG", "SET", "replica-serve-stale-data", "yes")
+				op.ask(old, "CONFIG", "REWRITE")
+			}
+			holds(t, old, want, "GET", "order")
+			says(t, old, "OK", "SET", "next", "order")
+		})
+	}
+}
+
 func TestCutOverRefusals(t *testing.T) {
 	t.Parallel()
 	op, old := newMovingFleet(t, testenv.Ours)
