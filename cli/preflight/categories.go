@@ -51,8 +51,8 @@ func (c categories) lookUp(command string) []string {
 	return c.of[command]
 }
 
-// isNewToOperators reports whether command is a subcommand for operators on the server to, and its parent is none on
-// the server from, which does not tell subcommands apart. That one then lacks it.
+// isNewToOperators reports whether the destination has command as an @admin subcommand, while the source lists only
+// its parent, outside @admin. The source then lacks the subcommand.
 func isNewToOperators(from, to categories, command string) bool {
 	return from.of[command] == nil && slices.Contains(to.of[command], "admin") &&
 		!slices.Contains(from.lookUp(command), "admin")

@@ -63,7 +63,9 @@ func (s *Session) adaptation() *adaptation {
 
 func (a *adaptation) hold(holds bool) {
 	s := a.link.session
-	a.holds, a.hasAsked, a.tail = holds, false, tail{}
+	a.holds = holds
+	a.hasAsked = false
+	a.tail = tail{}
 	if a.isStopped() {
 		s.dropIfAbandoned()
 	}

@@ -17,7 +17,9 @@ const subscribed = "*3\r\n$9\r\nsubscribe\r\n$1\r\na\r\n:1\r\n"
 func oldRig(t *testing.T, requests, replies string) *rig {
 	r := newRig(t)
 	r.Close()
-	r.client, r.lacksLinks, r.adapts = socket{}, true, true
+	r.client = socket{}
+	r.lacksLinks = true
+	r.adapts = true
 	r.session = r.Admit(&r.client, netip.AddrPort{}, Entry{}, 0)
 	r.connectOwn()
 	r.request(requests)
@@ -194,7 +196,9 @@ func TestSubscriberGoesBackOnlyWithinThePause(t *testing.T) {
 		r := liveRig(t, progressFrame(keep.Listens))
 		r.watcher.stall = 0 // The rig begins with an hour without pings.
 		r.answer(frame(keep.KindState, "SUBSCRIBE a\r\nKEEPSESSION '{\"history\":\"h\"}'\r\n") + progressFrame(keep.Moved))
-		r.lacksLinks, r.adapts, r.OldServerPauses = true, true, c.pauses
+		r.lacksLinks = true
+		r.adapts = true
+		r.OldServerPauses = c.pauses
 		r.Reroute(nil)
 		r.EndTurn()
 		r.pass(c.delay)

@@ -53,7 +53,9 @@ func (a *Adapter) takeHandshake(toServer, text []byte, argv [][]byte, now time.D
 	case len(argv) == 0:
 	case a.phase == greeting:
 		resumes := string(argv[len(argv)-1]) == keep.Resume
-		a.phase, v.owesInvitation, v.hasState = restoring, resumes, !resumes
+		a.phase = restoring
+		v.owesInvitation = resumes
+		v.hasState = !resumes
 	case string(argv[0]) == keep.Command:
 		v.hasState = true
 		if json.Unmarshal(argv[len(argv)-1], &v.residue) != nil {

@@ -163,7 +163,9 @@ func (a *Adapter) passLong(b []byte, now time.Duration) int {
 	if isWhole {
 		a.pending.add(a.shared, request{start: in.taken}, nil, now)
 		in.followTransaction(ordinary, transactionMax) // Without a copy, its transaction cannot move.
-		in.taken, in.passed, in.isLong = in.taken+in.passed, 0, false
+		in.taken += in.passed
+		in.passed = 0
+		in.isLong = false
 	}
 	return n
 }

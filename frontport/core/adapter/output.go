@@ -106,7 +106,9 @@ func (a *Adapter) giveUp() {
 		a.arrival.refusal = keep.ErrState
 	}
 	a.Close()
-	a.pending, a.output.scanner, a.input.isOpaque = pending{}, scanner{}, true
+	a.pending = pending{}
+	a.output.scanner = scanner{}
+	a.input.isOpaque = true
 }
 
 // isMessage reports whether the value that has just ended answers no request.

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// findTimeout returns the index and the unit of a blocking command's timeout. The index is 0 if there is none.
+// findTimeout returns the index and the unit of a blocking command's timeout. Without a timeout, the index is 0.
 func findTimeout(argv [][]byte) (at int, unit time.Duration) {
 	var name word
 	switch string(name.lower(argv[0])) {

@@ -16,7 +16,7 @@ import (
 // releases and stock sentinels accept and keep that line, whereas a directive of its own would stop their start.
 const retiredKey = "MOVED-FROM"
 
-// Retired returns the address of the retired server. ok is false if there is none.
+// Retired returns the address of the retired server. ok is false if no server is retired.
 func (f *Fleet) Retired() (a ledger.Addr, ok bool) {
 	text := f.Config.Renamed[retiredKey]
 	colon := strings.LastIndexByte(text, ':')
