@@ -84,9 +84,12 @@ func (a *adaptation) isStopped() bool { return a != nil && a.adapter.IsStopped()
 
 // send passes requests to the server.
 func (a *adaptation) send(requests []byte) {
-	p := a.link.session.pool
+	s, p := a.link.session, a.link.session.pool
 	p.translated = a.adapter.Requests(p.translated[:0], requests, p.Now)
 	a.link.socket.Write(p.translated)
+	if s.phase == live {
+		s.requests.Retain(&p.blocks, int(s.requests.sent-a.adapter.Settled()))
+	}
 }
 
 // prepare fetches the scripts of a session that is held.

@@ -209,3 +209,20 @@ func TestSubscriberGoesBackOnlyWithinThePause(t *testing.T) {
 		}
 	}
 }
+
+func TestUnansweredWritesToAnOldServerAreNotKept(t *testing.T) {
+	t.Parallel()
+	r := oldRig(t, "PING\r\n", "+PONG\r\n")
+	const writes, rest = 1000, "BLPOP l 0\r\nINCR m\r\n"
+	r.request(strings.Repeat("INCR n\r\n", writes))
+	r.request(rest[:4])
+	r.request(rest[4:])
+	if kept := r.session.requests.Retained(); kept != len(rest) {
+		t.Errorf("the session keeps %d bytes, want %d", kept, len(rest))
+	}
+	r.Hold(true)
+	r.answerOwn(strings.Repeat(":1\r\n", writes) + "-UNBLOCKED force unblock\r\n")
+	r.client.out = nil
+	r.cutOver()
+	r.expectResume("adapted", rest)
+}

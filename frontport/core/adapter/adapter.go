@@ -96,6 +96,15 @@ func (a *Adapter) progress() keep.Progress {
 	return p
 }
 
+// Settled returns how many leading bytes of the session's input can never go to another server, or 0 if that is open.
+// A request that neither blocks nor may be repeated is answered here, or else the session is closed.
+func (a *Adapter) Settled() uint64 {
+	if a.pending.blocking+a.pending.repeatable > 0 {
+		return 0
+	}
+	return a.input.taken
+}
+
 // IsLost reports whether the client's connection has to be closed.
 func (a *Adapter) IsLost() bool { return a.phase == lost }
 

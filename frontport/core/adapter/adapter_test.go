@@ -470,3 +470,18 @@ func FuzzForwarding(f *testing.F) {
 		}
 	})
 }
+
+func TestBulkLoadTakesAFewBytesARequest(t *testing.T) {
+	t.Parallel()
+	const rounds, requestsEach = 300_000, 4
+	r := newRig(t, new(Shared), 1<<20)
+	r.send(strings.Repeat(encode("MULTI; SET key value; EXPIRE key 100; EXEC"), rounds))
+	if packed, copied := len(r.pending.packed), r.pending.texts.Unread(); packed > 3*rounds*requestsEach ||
+		copied > transactionMax+100 {
+		t.Errorf("the queue takes %d bytes, and the copies %d", packed, copied)
+	}
+	r.answer(strings.Repeat(wire("+OK +QUEUED +QUEUED *2 +OK :1"), rounds))
+	if state := r.handOver(); state != "{}" || r.frames.Progress.Taken != uint64(len(r.toServer)) {
+		t.Errorf("the state is %s, and %d bytes are taken", state, r.frames.Progress.Taken)
+	}
+}

@@ -67,7 +67,7 @@ func (a *Adapter) Requests(toServer, b []byte, now time.Duration) []byte {
 	case in.isOpaque:
 		toServer, in.partial = append(toServer, rest...), nil
 	case len(rest) == 0:
-		in.partial = emptied(in.partial, idleBytesMax)
+		in.partial = emptied(in.partial)
 	case len(rest) != len(in.partial):
 		in.partial = append(in.partial[:0], rest...)
 	}
@@ -135,7 +135,8 @@ func (a *Adapter) forward(toServer, text []byte, argv [][]byte, now time.Duratio
 	}
 	in.followTransaction(r.kind, uint64(n))
 	isNeeded := r.kind.changesState() || r.kind == definesScript || r.kind == callsScript || r.kind == checksScripts
-	if !isNeeded && (!isQueued || in.transactionBytes == 0 || in.hasLongTransaction()) {
+	hasRoom := !in.hasLongTransaction() && a.pending.texts.Unread() < transactionMax
+	if !isNeeded && (!isQueued || in.transactionBytes == 0 || !hasRoom) {
 		text = nil
 	}
 	a.pending.add(a.shared, r, text, now)

@@ -5,13 +5,12 @@ import "time"
 const (
 	// inspectedMax is how many bytes of an incomplete request are collected. A longer one passes in pieces, unread.
 	inspectedMax = 256 << 10
-	// transactionMax limits the requests of an open transaction that a session carries.
+	// transactionMax limits the copies of queued requests, and so the open transaction that a session carries.
 	transactionMax = 8 << 20
 	// headBytes is how much of an ordinary reply is kept. That reaches to the first word of a Pub/Sub message.
 	headBytes = 48
-	// idleBytesMax is the largest buffer, and idleRequestsMax the longest queue, that an idle session keeps.
-	idleBytesMax    = 4 << 10
-	idleRequestsMax = 128
+	// idleBytesMax is the largest buffer that an idle session keeps.
+	idleBytesMax = 4 << 10
 
 	// scriptsMax and scriptBytesMax limit the scripts that an event loop remembers.
 	scriptsMax     = 1000

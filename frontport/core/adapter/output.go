@@ -90,7 +90,7 @@ func (a *Adapter) takeValue(toClient, b []byte, now time.Duration) (_, rest []by
 
 func (a *Adapter) beginValue(first resp.Kind) {
 	o := &a.output
-	o.value, o.valueMax, o.streams = emptied(o.value, idleBytesMax), headBytes, a.phase == live
+	o.value, o.valueMax, o.streams = emptied(o.value), headBytes, a.phase == live
 	switch {
 	case first == resp.KindPush:
 	case a.pending.own > 0:

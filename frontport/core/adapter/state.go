@@ -68,7 +68,7 @@ func (s *state) follow(shared *Shared, k kind, text, reply []byte) (replies int)
 		*s = state{isPinned: s.isPinned}
 	case k == executes, (k == discards || k == discardsInstead) && !hasFailed:
 		s.isWatching = s.isWatching && !s.isInTransaction && hasFailed
-		s.queued, s.isInTransaction, s.isAborted, s.lacksQueued = emptied(s.queued, idleBytesMax), false, false, false
+		s.queued, s.isInTransaction, s.isAborted, s.lacksQueued = emptied(s.queued), false, false, false
 	case s.isInTransaction:
 		s.isCaching, s.checked = wasCaching, checked
 		s.enqueue(k, text, hasFailed)
