@@ -7,6 +7,9 @@ type kind uint8
 
 const (
 	ordinary kind = iota
+	// unfamiliar has the few words of a SELECT, AUTH or MULTI that the server has renamed. If it gets OK as those do, it
+	// pins its session.
+	unfamiliar
 	// blocks may wait, and does nothing if the server ends that wait.
 	blocks
 	scans
@@ -122,6 +125,13 @@ func kindOf(argv [][]byte) kind {
 		return pins
 	case "monitor", "sync", "psync", "replconf":
 		return obscures
+	case "set", "mset", "rename", "pfmerge", "xsetid", "swapdb", "flushdb", "flushall", "save", "config", "acl",
+		"function", "memory", "slowlog", "commandlog", "debug": // These get OK with few words too.
+		return ordinary
+	}
+	const authWordsMax = 3
+	if isOfModule := bytes.IndexByte(argv[0], '.') > 0; len(argv) <= authWordsMax && !isOfModule {
+		return unfamiliar
 	}
 	return ordinary
 }

@@ -77,6 +77,8 @@ func (s *state) follow(shared *Shared, k kind, text, reply []byte) (replies int)
 		argv := shared.parse(text)
 		s.login = resp.AppendCommand(nil, argv[0], []byte("default"), argv[len(argv)-1])
 	case hasFailed:
+	case k == unfamiliar:
+		s.isPinned = s.isPinned || string(reply) == keep.OK
 	case k == begins:
 		s.isInTransaction, s.isCaching, s.checked = true, wasCaching, checked
 	case k == checksScripts:
