@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// holdMax is how long one announcement of a hold counts. The sentinels give a hand-over up after 6 s, so only one
+// holdMax is how long one announcement of a hold counts. The sentinels give a hand-over up after 5 s, so only one
 // that is cut off keeps announcing it.
 const holdMax = 8 * time.Second
 

@@ -143,15 +143,15 @@ func (d *Driver) sent(candidate *observe.Server) {
 func (d *Driver) switchOver(fo *ledger.Failover, s *observe.Server) {
 	f := d.Judge.Fleet
 	old := d.Judge.Fleet.Primary
-	limit := d.Judge.Fleet.Config.FailoverTimeout
+	limit, hold := d.Judge.Fleet.Config.FailoverTimeout, time.Duration(0)
+	if Holds(f) {
+		hold = holdMax
+	}
 	// The link of an old server cannot be rehearsed, and writers wait for as long as it fails.
 	if fo.Kind == ledger.Manual || old.IsOld() || s.IsOld() {
-		limit = min(limit, switchoverMax)
+		limit = min(limit+hold, switchoverMax) // The writers of front ports wait during the hold too.
 	}
-	deadline, connectBy := d.state.since+limit, d.state.since+min(connectWait, limit/2)
-	if Holds(f) {
-		deadline, connectBy = deadline+holdMax, connectBy+holdMax
-	}
+	deadline, connectBy := d.state.since+limit, d.state.since+min(connectWait, limit/2)+hold
 	worthStarting := func() bool { return deadline-f.Now >= time.Second }
 	switch {
 	case d.state.refusal != "":
