@@ -94,6 +94,8 @@ type dialogue struct {
 	// held is the primary for which the sentinel has announced a hold, or "". heldAt is when it first has.
 	held   string
 	heldAt time.Time
+	// pausesAt is when its roster last had Pauses.
+	pausesAt time.Time
 }
 
 // follower keeps the route (the current primary's address) up to date by asking every sentinel, whenever a check-in
@@ -124,8 +126,8 @@ type follower struct {
 	timeouts atomic.Pointer[core.Timeouts]
 	// isMoving is set while the fleet has an old server.
 	isMoving atomic.Bool
-	// isPrepared is set while all sentinels that have answered would prepare the front ports for a move's hand-over.
-	isPrepared atomic.Bool
+	// oldServerPauses is set if a sentinel has just announced checkin.Roster.Pauses.
+	oldServerPauses atomic.Bool
 
 	names   names.Book
 	members members

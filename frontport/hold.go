@@ -11,6 +11,9 @@ const holdMax = 8 * time.Second
 
 // noteHold follows a new roster, which has come with that primary.
 func (s *source) noteHold(primary string) {
+	if s.roster.Pauses {
+		s.pausesAt = time.Now()
+	}
 	switch {
 	case !s.roster.Holds:
 		s.held = ""
@@ -19,10 +22,10 @@ func (s *source) noteHold(primary string) {
 	}
 }
 
-// publishHold tells the loops whether a sentinel announces a hold for the present route.
+// publishHold tells the loops whether a sentinel announces a hold for the present route, or a pause.
 func (f *follower) publishHold() {
-	f.isPrepared.Store(!slices.ContainsFunc(f.sources, func(s *source) bool {
-		return s.up && s.before != "" && !s.roster.PreparesMove
+	f.oldServerPauses.Store(slices.ContainsFunc(f.sources, func(s *source) bool {
+		return time.Since(s.pausesAt) < holdMax && !f.tracker.IsStranger(s.Address)
 	}))
 	r := f.route.Load()
 	holds := r.primary != "" && slices.ContainsFunc(f.sources, func(s *source) bool {

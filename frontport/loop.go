@@ -203,7 +203,7 @@ func (l *loop) followRoute() {
 		}
 		l.pool.Reroute(noPrimary)
 	}
-	l.pool.OldServerPauses = port.follower.isPrepared.Load()
+	l.pool.OldServerPauses = port.follower.oldServerPauses.Load()
 	l.pool.Hold(next.isHeld.Load() && next.isAdapted.Load())
 }
 

@@ -37,6 +37,7 @@ func checkIn(c *call) error {
 			return errFrontReport
 		}
 		d.registry.Note(c.Client.ID, from.Addr(), report, c.s.now())
+		c.s.desks.noteCarrier(d, &report)
 	}
 	c.s.desks.noteStamp(d, c.Client, string(c.Argv[3]))
 	if string(c.Argv[3]) != d.roster.Stamp {

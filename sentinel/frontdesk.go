@@ -45,6 +45,8 @@ type frontDesk struct {
 	isWithdrawing bool
 	// unheld has those of them that have yet to check in with the roster of the present hold.
 	unheld map[*session.Client]*waiter
+	// carriedAt is when the monitor was last sent monitor.Carried.
+	carriedAt time.Duration
 }
 
 // frontDesks has a desk for each primary about which a connection has sent SENTINEL FRONT.
@@ -99,7 +101,8 @@ func (f *frontDesks) beat(ticked time.Duration) {
 	for _, d := range f.byName {
 		primary, _ := f.s.monitor.Address(d.name)
 		holds, _ := f.s.monitor.Holds(d.name)
-		hasChanged := primary != d.primary || holds != d.roster.Holds
+		pauses, _ := f.s.monitor.Pauses(d.name)
+		hasChanged := primary != d.primary || holds != d.roster.Holds || pauses != d.roster.Pauses
 		if ticked%d.roster.Hold() < quorum.TickEvery || hasChanged || d.isWithdrawing {
 			f.refresh(d)
 		}
@@ -186,7 +189,8 @@ func (s *Sentinel) roster(name string) (r checkin.Roster) {
 		}
 	}
 	r.IsCurrent = s.standing.InContact && r.Has(r.Self)
-	r.Holds, r.PreparesMove = s.monitor.Holds(name)
+	r.Holds, _ = s.monitor.Holds(name)
+	r.Pauses, _ = s.monitor.Pauses(name)
 	servers, _ := s.monitor.Answering(name)
 	for _, a := range servers[:min(len(servers), checkin.ListedMax)] {
 		r.Servers = append(r.Servers, dialable(a))

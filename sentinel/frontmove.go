@@ -3,7 +3,9 @@ package sentinel
 import (
 	"slices"
 
+	"valkey/protocol/checkin"
 	"valkey/sentinel/frontports"
+	"valkey/sentinel/monitor"
 )
 
 // rehearseMove has the front ports of a primary try the destinations of its move, if it has one.
@@ -11,6 +13,14 @@ func (f *frontDesks) rehearseMove(name string) {
 	if _, destinations := f.s.monitor.Destinations(name); len(destinations) > 0 && f.byName[name] != nil {
 		f.byName[name].registry.Retry(f.s.now())
 		f.refresh(f.byName[name])
+	}
+}
+
+// noteCarrier keeps the monitor aware of the front ports that would carry sessions to an old server.
+func (f *frontDesks) noteCarrier(d *frontDesk, report *checkin.Report) {
+	if now := f.s.now(); report.CarriesMove && now-d.carriedAt >= checkin.HoldMin {
+		d.carriedAt = now
+		f.s.step(monitor.Carried{Name: d.name})
 	}
 }
 

@@ -69,8 +69,8 @@ type Roster struct {
 	IsCurrent bool `json:"current,omitempty"`
 	// IsCrowded is set if it has so many front ports that their cost matters.
 	IsCrowded bool `json:"crowded,omitempty"`
-	// PreparesMove is set if it would give the front ports their pauses in a move, as releases up to 0.8.0 do not.
-	PreparesMove bool `json:"prepares,omitempty"`
+	// Pauses is set while it hands over to the old server of a move, and has that keep keep.OldPause.
+	Pauses bool `json:"pauses,omitempty"`
 	// Holds is set while the old server of a move is about to hand over, so that its sessions must send nothing more.
 	Holds bool `json:"holds,omitempty"`
 	// Stamp changes with the rest, and with the primary's address, epoch and settings.

@@ -184,6 +184,9 @@ type Applied struct {
 // Held says that all front ports of a primary have heard that they are to hold their requests back; see Holds.
 type Held struct{ Name string }
 
+// Carried says that a front port of a primary would carry its sessions to the old server of a move; see Pauses.
+type Carried struct{ Name string }
+
 // Restored replaces everything that was agreed: the ledger was loaded from a snapshot.
 type Restored struct {
 	Epoch     ledger.Epoch
@@ -310,6 +313,7 @@ func (Resolved) event()        {}
 func (Applied) event()         {}
 func (Restored) event()        {}
 func (Held) event()            {}
+func (Carried) event()         {}
 func (Outcome) event()         {}
 func (Confirmed) event()       {}
 func (StatusAsked) event()     {}

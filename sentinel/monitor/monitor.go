@@ -125,6 +125,10 @@ func (m *Monitor) take(ev Event) {
 		if watch := m.watches[ev.Name]; watch != nil {
 			watch.driver.Held()
 		}
+	case Carried:
+		if watch := m.watches[ev.Name]; watch != nil {
+			watch.driver.Carried()
+		}
 	case Outcome:
 		w.Answered(ev.ID, ev.Err)
 	case Confirmed:

@@ -48,9 +48,23 @@ func TestOldServerTakesOverWithAPauseAndKeepsItsClients(t *testing.T) {
 	if holds, _ := e.mon.Holds("m"); holds || !e.said("[FAILOVER TO") {
 		t.Fatal("a server of the fleet waits for a hold")
 	}
+	e.step(Carried{Name: "m"})
+	if pauses, _ := e.mon.Pauses("m"); !pauses {
+		t.Error("the pause is not announced")
+	}
 	e.infos[serverC] += promotedInfo
 	e.advance(time.Second)
 	e.expect("send "+serverC+" [[CLIENT PAUSE 3000 WRITE]]\nsend "+serverC+" [[CONFIG REWRITE]]",
 		"send "+serverC+" [[MULTI] [CLIENT UNPAUSE] [CLIENT PAUSE 500 WRITE] [EXEC]]",
 		"no send "+serverC+" [[MULTI] [CONFIG REWRITE] [CLIENT KILL")
+}
+
+func TestOldServerTakesOverWithoutAPauseIfNoFrontPortNeedsIt(t *testing.T) {
+	e := handingOver(t, "10.0.0.3", "10.0.0.3")
+	if pauses, _ := e.mon.Pauses("m"); pauses {
+		t.Error("a pause is announced")
+	}
+	e.infos[serverC] += promotedInfo
+	e.advance(time.Second)
+	e.expect("+switch-master", "no send "+serverC+" [[CLIENT PAUSE", "no [CLIENT PAUSE 500 WRITE]")
 }

@@ -43,6 +43,11 @@ func (m *Monitor) Holds(name string) (holds, ok bool) {
 	return view(m, name, func(w *watch) bool { return failover.Holds(w.fleet) })
 }
 
+// Pauses reports whether this sentinel hands over to the old server of a move, and has that pause for subscribers.
+func (m *Monitor) Pauses(name string) (pauses, ok bool) {
+	return view(m, name, func(w *watch) bool { return w.driver.Pauses() })
+}
+
 // Record returns the fields of the reply to SENTINEL PRIMARY.
 func (m *Monitor) Record(name string) ([]Field, bool) { return view(m, name, (*watch).primaryRecord) }
 

@@ -90,6 +90,8 @@ type Driver struct {
 	forcedUntil time.Duration
 	// choosesUntil is the time until which that FORCE may still record its choice of a primary.
 	choosesUntil time.Duration
+	// carriedUntil is the time until which a front port is taken to carry sessions through a move.
+	carriedUntil time.Duration
 }
 
 // Crashes are the steps after which SENTINEL SIMULATE-FAILURE ends the driver's process.

@@ -139,7 +139,7 @@ func (d *Driver) endSwitchover(fo *ledger.Failover) {
 			}
 			switch {
 			case !f.Same(s.Addr, a) || !s.Up():
-			case follow == nil && keepsNoSessions(s):
+			case follow == nil && d.Pauses():
 				welcome(s)
 			default:
 				s.Order(nil, killClients(commands, []string{"CLIENT", "UNPAUSE"})...)

@@ -21,6 +21,8 @@ const (
 	separationMax = time.Second
 	// unannouncedPauseMax ends the pause of an old server whose promotion no driver announces.
 	unannouncedPauseMax = 3 * time.Second
+	// carriedFor outlasts a switchover, so that a pause which was announced is kept even if the front ports fall silent.
+	carriedFor = 30 * time.Second
 )
 
 func keepsNoSessions(s *observe.Server) bool { return s.IsOld() && !s.KnowsEpochs }
@@ -37,6 +39,24 @@ func (d *Driver) Held() {
 		d.state.heldAt = f.Now
 		f.Timer.Touch()
 	}
+}
+
+// Carried records that a front port would carry its sessions to an old server.
+func (d *Driver) Carried() { d.carriedUntil = d.Judge.Fleet.Now + carriedFor }
+
+// Pauses reports whether this sentinel hands over to an old server that has to wait for the front ports' subscribers.
+// Without such a front port, the pause would only delay the writers.
+func (d *Driver) Pauses() bool {
+	f, fo := d.Judge.Fleet, d.Driving()
+	if fo == nil || fo.Way != ledger.Switchover || f.Now >= d.carriedUntil {
+		return false
+	}
+	for s := range f.Servers {
+		if f.Same(s.Addr, fo.Candidate) && keepsNoSessions(s) {
+			return true
+		}
+	}
+	return false
 }
 
 // awaitsHold reports whether the front ports' last requests may still be unanswered. The primary would hold a write
@@ -57,7 +77,7 @@ func (d *Driver) awaitsHold() bool {
 func (d *Driver) awaitsSubscribers(fo *ledger.Failover, candidate *observe.Server) bool {
 	f := d.Judge.Fleet
 	old, command := f.Primary, []string{"CLIENT", "KILL", "TYPE", "pubsub"}
-	if keepsNoSessions(candidate) {
+	if d.Pauses() {
 		old, command = candidate, pause(unannouncedPauseMax)
 	}
 	if fo.Way != ledger.Switchover || !keepsNoSessions(old) || !old.Up() || d.state.isSeparated {
