@@ -101,8 +101,14 @@ func (f *follower) checkedIn(s *source, stamp string) {
 
 // describe returns the report for any sentinel. Any goroutine may call it.
 func (f *port) describe() checkin.Report {
-	return checkin.Report{
+	r := checkin.Report{
 		ID: f.id, Port: f.number, Clients: uint32(f.stats.clients.Load()), KeepsSessions: f.options.KeepSessions,
 		CarriesMove: f.options.KeepSessions, IsFormer: f.isFormer.Load(), LostServers: f.prober.lostServers(),
+		HasServed: f.stats.hasServed.Load(),
 	}
+	if f.follower.isMoving.Load() {
+		r.Reached = f.prober.reachedServers()
+		r.HasAnonymous = f.hasAnonymous()
+	}
+	return r
 }

@@ -197,6 +197,7 @@ func (f *port) seat() bool {
 		f.stats.clients.Add(-1)
 		return false
 	}
+	f.stats.hasServed.Store(true)
 	return true
 }
 

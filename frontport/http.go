@@ -22,6 +22,10 @@ type stats struct {
 	refused, switches atomic.Int64
 	// deadFlows counts the connections without pings that were closed because the server acknowledged nothing.
 	deadFlows atomic.Int64
+
+	// hasServed is set by the first client. anonymousAt is when the gauge core.Anonymous last changed, or 0.
+	hasServed   atomic.Bool
+	anonymousAt atomic.Int64
 }
 
 // addRoutes registers the front port's HTTP endpoints with w.

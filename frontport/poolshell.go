@@ -88,7 +88,11 @@ func (s *poolShell) DoubtSupport() { s.loop.route.support.Store(nil) }
 func (s *poolShell) IsOnThisMachine(a netip.Addr) bool { return s.loop.dispatcher.port.machine.has(a) }
 
 func (s *poolShell) Count(m core.Metric, delta int64) {
-	s.loop.dispatcher.port.stats.pools[m].Add(delta)
+	if port := s.loop.dispatcher.port; m == core.Anonymous {
+		port.countAnonymous(delta)
+	} else {
+		port.stats.pools[m].Add(delta)
+	}
 }
 
 func (s *poolShell) Refusal(client netip.AddrPort, why error) []byte {

@@ -87,6 +87,11 @@ func (p *prober) lostServers() (lost []string) {
 	return lost
 }
 
+func (p *prober) reachedServers() (ages map[string]uint32) {
+	p.use(func(t *paths.Table, now time.Duration) { ages = t.Reached(now) })
+	return ages
+}
+
 // unavailableFor returns for how long the primary has said that it does not serve.
 func (p *prober) unavailableFor() time.Duration {
 	if since := time.Duration(p.unavailableSince.Load()); since != 0 {

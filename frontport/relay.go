@@ -32,6 +32,8 @@ type end struct {
 	isServer bool
 	// isStandIn is set if the socket leads to relay.encrypt, which has the real client and counts it.
 	isStandIn bool
+	// hasBegun is set by its first bytes, and isAnonymous if it is then counted by port.countAnonymous.
+	hasBegun, isAnonymous bool
 	// waits reports, for a client, whether it waits out outages.
 	waits func() bool
 	// cameAt is when a client was connected to its server.
@@ -194,6 +196,9 @@ func (r *relay) serve(e *end) {
 			if !isTLSAlert(data) && !core.IsQuit(data) {
 				e.readAt = r.now
 			}
+			if !e.hasBegun {
+				r.begin(e, data)
+			}
 			e.spoke = true
 			e.spokeLast, e.peer.spokeLast = true, false
 			if e.isServer {
@@ -209,6 +214,15 @@ func (r *relay) serve(e *end) {
 		r.watch(e)
 	} else {
 		r.drop(e)
+	}
+}
+
+// begin is due for the first bytes from e.
+func (r *relay) begin(e *end, first []byte) {
+	e.hasBegun = true
+	e.isAnonymous = !e.isServer && r.port.follower.isMoving.Load() && skipsLogin(first)
+	if e.isAnonymous {
+		r.port.countAnonymous(1)
 	}
 }
 
@@ -276,6 +290,9 @@ func (r *relay) release(e *end) {
 		} else {
 			_ = unix.Close(int(each.fd)) // The descriptor is gone either way.
 		}
+	}
+	if e.isAnonymous || e.peer.isAnonymous {
+		r.port.countAnonymous(-1)
 	}
 	if !e.isStandIn && !e.peer.isStandIn {
 		r.port.stats.clients.Add(-1)

@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"strconv"
 	"strings"
+	"time"
 
 	"valkey/frontend/command"
 	"valkey/frontend/session"
@@ -64,13 +65,16 @@ func frontPorts(c *call) error {
 	}
 	c.Reply.Array(len(all))
 	for i := range all {
-		writeRecord(c.Reply, frontRecord(&all[i]))
+		writeRecord(c.Reply, frontRecord(&all[i], c.s.now()))
 	}
 	return nil
 }
 
-func frontRecord(p *frontports.Port) []monitor.Field {
-	id := ""
+func frontRecord(p *frontports.Port, now time.Duration) []monitor.Field {
+	id, reachedAgo := "", ""
+	if p.ReachedAt != 0 {
+		reachedAgo = strconv.FormatInt((now - p.ReachedAt).Milliseconds(), 10)
+	}
 	if p.ID != 0 {
 		id = strconv.FormatUint(p.ID, 16)
 	}
@@ -88,5 +92,8 @@ func frontRecord(p *frontports.Port) []monitor.Field {
 		{Name: "text", Value: p.Text()},
 		{Name: "warning", Value: frontports.Warnings(*p)},
 		{Name: "carries-move", Value: yesNo(p.CarriesMove)},
+		{Name: "move-reached-ms-ago", Value: reachedAgo},
+		{Name: "has-served", Value: yesNo(p.HasServed || p.Clients > 0)},
+		{Name: "has-anonymous", Value: yesNo(p.HasAnonymous)},
 	}
 }

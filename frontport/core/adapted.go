@@ -21,6 +21,8 @@ type adaptation struct {
 	hasAsked bool
 	// isClosed is set once the server has closed the connection, and has dropped no message.
 	isClosed bool
+	// isAnonymous is set while the session counts as Anonymous.
+	isAnonymous bool
 	// tail is what the server has sent during the hold.
 	tail tail
 }
@@ -107,7 +109,19 @@ func (a *adaptation) receive(b []byte) {
 	if a.holds && a.adapter.Listens() {
 		a.tail = tail{a.tail.bytes + len(b), p.Now, a.link.socket.HasHungUp()}
 	}
-	a.report(a.adapter.Replies(p.framed[:0], b, p.Now))
+	frames := a.adapter.Replies(p.framed[:0], b, p.Now)
+	a.countAnonymous(a.adapter.IsAnonymous())
+	a.report(frames)
+}
+
+func (a *adaptation) countAnonymous(isAnonymous bool) {
+	switch shell := a.link.session.pool.shell; {
+	case isAnonymous && !a.isAnonymous:
+		shell.Count(Anonymous, 1)
+	case !isAnonymous && a.isAnonymous:
+		shell.Count(Anonymous, -1)
+	}
+	a.isAnonymous = isAnonymous
 }
 
 // tick is due a few times a second.

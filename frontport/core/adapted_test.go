@@ -226,3 +226,20 @@ func TestUnansweredWritesToAnOldServerAreNotKept(t *testing.T) {
 	r.cutOver()
 	r.expectResume("adapted", rest)
 }
+
+func TestSessionIsAnonymousUntilItLogsInOrLeaves(t *testing.T) {
+	t.Parallel()
+	for _, logsIn := range []bool{false, true} {
+		r := oldRig(t, "DBSIZE\r\n", ":0\r\n")
+		before := r.metrics[Anonymous]
+		if logsIn {
+			r.request("AUTH default p\r\n")
+			r.answerOwn(keep.OK)
+		} else {
+			r.closeOwn()
+		}
+		if after := r.metrics[Anonymous]; before != 1 || after != 0 {
+			t.Errorf("the count goes from %d to %d", before, after)
+		}
+	}
+}

@@ -131,10 +131,11 @@ func (o *OwnLink) advance() {
 }
 
 func (o *OwnLink) leave() {
-	o.session = nil
-	if o.adaptation != nil {
+	if o.adaptation != nil && o.session != nil {
+		o.adaptation.countAnonymous(false)
 		o.adaptation.adapter.Close()
 	}
+	o.session = nil
 	if o.socket == nil {
 		return
 	}

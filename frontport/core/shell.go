@@ -122,5 +122,6 @@ const (
 	SilentLinks                // links to the primary that have been silent for Timeouts.Link
 	ServingLinks               // links to the primary that work, and take new sessions
 	DeadLinks                  // links that were given up for their silence
+	Anonymous                  // clients that use the old server of a move without a login
 	MetricCount
 )

@@ -116,6 +116,13 @@ type Report struct {
 	// LostSentinels and LostServers are the addresses in the Roster that it does not reach.
 	LostSentinels []string `json:"lost-sentinels,omitempty"`
 	LostServers   []string `json:"lost-servers,omitempty"`
+
+	// Reached says, during a move, how many milliseconds ago it began its last probe of each server that answered that.
+	Reached map[string]uint32 `json:"reached,omitempty"`
+	// HasServed is set once it has had a client.
+	HasServed bool `json:"served,omitempty"`
+	// HasAnonymous is set, during a move, if a client uses the old server without a login, or has just done so.
+	HasAnonymous bool `json:"anonymous,omitempty"`
 }
 
 func (r *Report) String() string {
@@ -128,7 +135,7 @@ func ParseReport(text []byte) (r Report, ok bool) {
 	if len(text) > BytesMax || json.Unmarshal(text, &r) != nil {
 		return Report{}, false
 	}
-	return r, areAddresses(r.LostSentinels) && areAddresses(r.LostServers)
+	return r, areAddresses(r.LostSentinels) && areAddresses(r.LostServers) && len(r.Reached) <= ListedMax
 }
 
 func areAddresses(list []string) bool {

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"time"
 
 	"valkey/internal/hosts"
 	"valkey/protocol/checkin"
@@ -21,6 +22,9 @@ type Port struct {
 	Sentinels int
 	// Trouble is the worst of warning.OfFrontPorts and warning.MoveRehearsal that applies, or nil.
 	Trouble *warning.Kind
+
+	// ReachedAt is the time since which it has reached each of Scene.Destinations, or 0.
+	ReachedAt time.Duration
 
 	// task is Scene.Task.
 	task string

@@ -65,7 +65,7 @@ func (r *Registry) Note(connection uint64, from netip.Addr, report checkin.Repor
 	}
 	if r.retriedAt != 0 && now < r.retriedAt+retriedWithin {
 		for _, a := range common(r.scene.Destinations, e.report.LostServers) {
-			if !slices.Contains(report.LostServers, a) {
+			if _, isReached := report.Reached[a]; !isReached && !slices.Contains(report.LostServers, a) {
 				report.LostServers = append(slices.Clip(report.LostServers), a)
 			}
 		}
@@ -109,10 +109,25 @@ func (r *Registry) port(e *entry) Port {
 	p.LostSentinels = common(r.scene.Sentinels, p.LostSentinels)
 	p.LostServers = common(r.scene.Servers, p.LostServers)
 	p.task = r.scene.Task
+	p.ReachedAt = e.reachedAt(r.scene.Destinations)
 	if e.hasLasted {
 		p.Trouble = p.judge(&r.scene)
 	}
 	return p
+}
+
+// reachedAt returns when the oldest of the last probes of servers began, or 0 unless all were answered.
+func (e *entry) reachedAt(servers []string) time.Duration {
+	var oldest time.Duration
+	for _, a := range servers {
+		ms, isReached := e.report.Reached[a]
+		if !isReached {
+			return 0
+		}
+		at := max(e.heardAt-time.Duration(ms)*time.Millisecond, 1)
+		oldest = min(cmp.Or(oldest, at), at)
+	}
+	return oldest
 }
 
 func common(known, reported []string) (both []string) {

@@ -80,3 +80,18 @@ func TestARetryKeepsWhatIsKnownOfAMove(t *testing.T) {
 		t.Errorf("after a repair: %q", got)
 	}
 }
+
+func TestDestinationsAreReachedSinceTheOldestOfTheirProbes(t *testing.T) {
+	var r Registry
+	moving := scene
+	moving.Destinations = []string{"a:1", "b:1"}
+	r.Review(moving, time.Minute)
+	for want, ages := range map[time.Duration]map[string]uint32{
+		0: {"a:1": 5}, 57 * time.Second: {"a:1": 3000, "b:1": 10, "c:1": 9000},
+	} {
+		r.Note(1, from.Addr(), checkin.Report{Reached: ages}, time.Minute)
+		if got := r.All(nil)[0].ReachedAt; got != want {
+			t.Errorf("%v: since %v, want %v", ages, got, want)
+		}
+	}
+}

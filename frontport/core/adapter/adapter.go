@@ -108,6 +108,11 @@ func (a *Adapter) Settled() uint64 {
 // IsLost reports whether the client's connection has to be closed.
 func (a *Adapter) IsLost() bool { return a.phase == lost }
 
+// IsAnonymous reports whether the server serves a session that has sent no login, and is no health check.
+func (a *Adapter) IsAnonymous() bool {
+	return a.input.hasWork && a.state.isLoggedIn && a.state.login == nil
+}
+
 // Listens reports whether the session has subscriptions.
 func (a *Adapter) Listens() bool { return a.state.listens() }
 

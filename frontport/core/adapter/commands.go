@@ -78,6 +78,9 @@ func has(argv [][]byte, lower string) bool {
 	return false
 }
 
+// IsProbe reports whether a command is one of a health check, which may well be content with NOAUTH.
+func IsProbe(command []byte) bool { return is(command, "ping") || is(command, "quit") }
+
 // kindOf classifies a request, which has at least one word.
 func kindOf(argv [][]byte) kind {
 	var name, second word

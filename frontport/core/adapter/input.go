@@ -22,6 +22,8 @@ type input struct {
 
 	// transactionBytes is the length of the requests since MULTI, or 0 outside a transaction.
 	transactionBytes uint64
+	// hasWork is set by the first request that is no probe.
+	hasWork bool
 	// isOpaque is set once the requests are no longer read.
 	isOpaque bool
 }
@@ -122,6 +124,7 @@ func (a *Adapter) forward(toServer, text []byte, argv [][]byte, now time.Duratio
 		return toServer, 0
 	}
 	n = len(text)
+	in.hasWork = in.hasWork || !IsProbe(argv[0])
 	in.taken += uint64(n)
 	toServer, isAmended := a.arrival.amend(toServer, &r, argv, isQueued)
 	if !isAmended {

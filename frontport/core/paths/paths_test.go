@@ -355,3 +355,18 @@ func TestAServerThatIsListedAgainIsTriedAtOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAnAnswerProvesThatAServerIsReached(t *testing.T) {
+	for result, want := range map[Result]bool{Unavailable: true, Silent: false, Distrusted: false, Unreachable: false} {
+		w := newWorld(plain)
+		w.pass(time.Second, nil)
+		if age := w.Reached(w.now)["b"]; age != 1000 {
+			t.Errorf("the first probe is %d ms old", age)
+		}
+		w.results["b"] = result
+		w.pass(ProbeEvery, nil)
+		if _, isReached := w.Reached(w.now)["b"]; isReached != want {
+			t.Errorf("after result %d, it is reached: %t", result, isReached)
+		}
+	}
+}

@@ -2,6 +2,7 @@ package paths
 
 import (
 	"maps"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -88,7 +89,9 @@ type path struct {
 	failingSince time.Duration
 	// misses counts the probes in a row that have not reached the server.
 	misses int
-	tally  Tally
+	// reachedAt is when the last probe began, if the server has answered it. Otherwise it is 0.
+	reachedAt time.Duration
+	tally     Tally
 	// hasFailedClient is set from DialFailed until a probe finds the server Serving.
 	hasFailedClient bool
 }
@@ -197,6 +200,10 @@ func (t *Table) Record(address string, o Outcome, now time.Duration) (isLost boo
 	wasRefusing := p.last.Result == Refusing // A full server has still served the clients that it has.
 	p.isProbing = false
 	p.last = o
+	p.reachedAt = 0
+	if o.Result <= Refusing {
+		p.reachedAt = p.beganAt
+	}
 	if o.Result == Serving || address != t.scene.Primary {
 		p.failingSince, p.hasFailedClient = 0, false
 	} else if p.failingSince == 0 || wasRefusing {
@@ -306,4 +313,15 @@ func (t *Table) Lost(busyFailover, now time.Duration) (addresses []string) {
 		}
 	}
 	return addresses
+}
+
+// Reached returns checkin.Report.Reached.
+func (t *Table) Reached(now time.Duration) map[string]uint32 {
+	ages := map[string]uint32{}
+	for _, address := range t.scene.Servers {
+		if at := t.paths[address].reachedAt; at != 0 {
+			ages[address] = uint32(min((now - at).Milliseconds(), math.MaxUint32))
+		}
+	}
+	return ages
 }
