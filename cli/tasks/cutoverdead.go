@@ -65,17 +65,11 @@ func (t *cutOver) lookAtOldSide(x *moveRehearsal) (isReplaced bool) {
 		seen = append(seen, n)
 		err = n.Refresh()
 		switch role := cmp.Or(n.Info["role"], roles[queue[0]]); {
-		case role == "master" && t.bytesLacking(n) > 0:
-			isReplaced = true
-			t.stopFor(n.Target.Host, fmt.Sprintf("%s of the old side is a primary, but lacks %d bytes of the stream that the "+
-				"fleet has", n, t.bytesLacking(n)), fmt.Sprintf("stop it, unless the applications have gone on there. Only "+
-				"in that case send the fleet's servers REPLICAOF %s %d, which gives those bytes up, and run cut-over without "+
-				"--dead", n.Target.Host, n.Target.Port))
+		case role == "master" && err == nil && t.isStaleCopy(n):
+			t.plan.doubt("%s of the old side is a primary, but has less than the fleet and no clients: stop it", n)
 		case role == "master":
 			isReplaced = true
-			t.stopFor(n.Target.Host, n.String()+" of the old side is a primary, and may have newer writes than the fleet",
-				fmt.Sprintf("send the fleet's servers REPLICAOF %s %d, and run cut-over without --dead", n.Target.Host,
-					n.Target.Port))
+			t.stopForPrimary(n)
 		case err != nil:
 			t.plan.note("not tried: whether this replica of the old server has been promoted: %v", err)
 		default:
@@ -84,6 +78,29 @@ func (t *cutOver) lookAtOldSide(x *moveRehearsal) (isReplaced bool) {
 		}
 	}
 	return isReplaced
+}
+
+// isStaleCopy reports whether the primary n shows no sign of having succeeded the old server: it is behind the fleet,
+// has no writes of its own as far as it remembers, and nobody uses or watches it.
+func (t *cutOver) isStaleCopy(n *remote.Node) bool {
+	offset, promotedAt := n.Info.Int("master_repl_offset"), n.Info.Int("second_repl_offset")
+	isFollowed := slices.ContainsFunc(t.own, func(o *remote.Node) bool { return upstreamOf(o) == n.Target.Address() })
+	if isFollowed || offset >= t.furthest().Info.Int("slave_repl_offset") || promotedAt > 0 && offset >= promotedAt {
+		return false
+	}
+	v, err := t.visitors(n)
+	return err == nil && len(v.Sentinels)+len(v.Clients) == 0
+}
+
+// stopForPrimary stops the plan at a primary that may have succeeded the old server.
+func (t *cutOver) stopForPrimary(n *remote.Node) {
+	problem := n.String() + " of the old side is a primary, and may have newer writes than the fleet"
+	if lacking := t.bytesLacking(n); lacking > 0 {
+		problem += fmt.Sprintf(". It lacks %d bytes of the stream that the fleet has", lacking)
+	}
+	t.stopFor(n.Target.Host, problem, fmt.Sprintf("stop it, unless the applications have gone on there. Only in that "+
+		"case send the fleet's servers REPLICAOF %s %d, which replaces the fleet's copy, and run cut-over without --dead",
+		n.Target.Host, n.Target.Port))
 }
 
 // bytesLacking returns how far before the end of the fleet's copy the primary n has left the old server's history.

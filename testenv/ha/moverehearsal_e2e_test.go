@@ -72,3 +72,19 @@ func TestAnOldSideThatCannotFollowRefusesReads(t *testing.T) {
 		return strings.Contains(fmt.Sprint(replica.Do("GET", "price")), "MASTERDOWN")
 	})
 }
+
+func TestCutOverWithoutTheOldServerPassesAStaleCopy(t *testing.T) {
+	t.Parallel()
+	op, old := newMovingFleet(t, testenv.Valkey)
+	stale := startOldReplica(op, testenv.Valkey, old)
+	reader := stale.Client(t)
+	reader.Do("REPLICAOF", "NO", "ONE")
+	op.ask(old, "SET", "later", "kept")
+	says(t, op.Servers[1], "kept", "GET", "later")
+	op.check(op.Kill(syscall.SIGTERM, old))
+	op.fails("It lacks", "cut-over", "--dead", "--yes")
+
+	reader.Do("CLIENT", "KILL", "USER", "default", "SKIPME", "no")
+	op.prints("has less than the fleet", "cut-over", "--dead", "--yes")
+	says(t, op.namedPrimary(), "kept", "GET", "later")
+}
