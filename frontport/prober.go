@@ -247,9 +247,10 @@ func (p *prober) relays() bool {
 }
 
 // mayBeFull judges a primary that closes a connection before the handshake. A full server does that. So does a proxy
-// whose server is gone, but then the links that there were have ended.
+// whose server is gone, but then the links that there were have ended. The old server of a move has no links.
 func (p *prober) mayBeFull(probe paths.Probe) bool {
-	hasLostLinks := p.port.follower.route.Load().keepsSessions() && p.port.stats.pools[core.ServingLinks].Load() == 0
+	r := p.port.follower.route.Load()
+	hasLostLinks := r.keepsSessions() && !r.isAdapted.Load() && p.port.stats.pools[core.ServingLinks].Load() == 0
 	return probe.IsOfPrimary && !hasLostLinks
 }
 

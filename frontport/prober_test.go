@@ -62,18 +62,21 @@ func TestServerThatClosesBeforeTheHandshakeIsFullUnlessLinksHaveEnded(t *testing
 	for name, c := range map[string]struct {
 		answer *support
 		links  int64
+		isOld  bool
 		isFull bool
 	}{
 		"no client has come yet": {isFull: true},
 		"it keeps no sessions":   {answer: &support{err: core.ErrNoSessions}, isFull: true},
 		"a link works":           {answer: &support{}, links: 1, isFull: true},
 		"its links have ended":   {answer: &support{}},
+		"it is an old server":    {answer: &support{}, isOld: true, isFull: true},
 	} {
 		f := &port{options: Options{Log: zerolog.Nop()}, follower: new(follower), stats: new(stats)}
 		f.options.SessionTLS = &SessionTLS{}
 		f.follower.tls.Store(&tls.Config{ServerName: "primary", MinVersion: tls.VersionTLS12})
 		f.stats.pools[core.ServingLinks].Store(c.links)
 		r := &route{primary: server}
+		r.isAdapted.Store(c.isOld)
 		if c.answer != nil {
 			c.answer.done = make(chan struct{})
 			close(c.answer.done)
