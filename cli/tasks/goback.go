@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"time"
 
 	"valkey/cli/preflight"
 	"valkey/cli/remote"
@@ -103,12 +104,12 @@ func (t *goBack) planHandOver(ctx context.Context, rehearsal *moveRehearsal) err
 	}
 	t.wasUntried = rehearsal.untried != "" && !rehearsal.hasOlderSentinel
 	t.includeRehearsal(rehearsal, old)
-	t.planLink(ctx)
+	t.planLink(ctx, rehearsal.askedAt)
 	return nil
 }
 
 // planLink requires that an old server gets the fleet's stream if it is set to, since the task would set nothing else.
-func (t *goBack) planLink(ctx context.Context) {
+func (t *goBack) planLink(ctx context.Context, since time.Time) {
 	old, primary := t.old, t.fleet.primary
 	if old.Info["role"] == "master" {
 		return
@@ -126,7 +127,7 @@ func (t *goBack) planLink(ctx context.Context) {
 		switch err := t.fleet.checkReplica(old.Node); {
 		case errors.Is(err, errUnlinked):
 			return err
-		case err == nil && !t.hearsOld():
+		case err == nil && !t.hearsOld(since):
 			return errUnlinked
 		}
 		return nil // The first step waits for one that is in a full sync, or behind.
@@ -137,10 +138,10 @@ func (t *goBack) planLink(ctx context.Context) {
 	}
 }
 
-// hearsOld reports whether the primary has a recent acknowledgement from a replica that is not the fleet's. A firewall
-// may drop those and still let the stream through.
-func (t *goBack) hearsOld() bool {
-	const lagSecondsMax = 2
+// hearsOld reports whether the primary has had an acknowledgement since then from a replica that is not the fleet's. A
+// firewall may drop those and still let the stream through.
+func (t *goBack) hearsOld(since time.Time) bool {
+	lagSecondsMax := min(int64(time.Since(since)/time.Second)-1, 2) // A lag is rounded down by up to a second.
 	return slices.ContainsFunc(t.dir.withoutAbsent(t.fleet.primary.Followers()), func(row sentinels.Row) bool {
 		return !slices.Contains(t.own, t.dir.server(row)) && row.Int("lag") <= lagSecondsMax
 	})
