@@ -47,14 +47,14 @@ func TestWhoIsLockedOut(t *testing.T) {
 	from, to := start(t), start(t)
 	run(t, from, "ACL SETROLE all +@all", "ACL SETUSER plain on >a", "ACL SETUSER cast on >a role=all")
 	run(t, to)
-	if got := LockedOut(from, to); got != nil {
-		t.Errorf("between equal servers: %q", got)
+	if users, anonymous := LockedOut(from, to); users != nil || anonymous {
+		t.Errorf("between equal servers: %q, %t", users, anonymous)
 	}
 	run(t, to, "ACL SETUSER default >fleet")
 	delete(to.Info, "fencing_epoch")
 	delete(to.Info, "role_epoch")
-	if got := strings.Join(LockedOut(from, to), " "); got != "cast default" {
-		t.Error(got)
+	if users, anonymous := LockedOut(from, to); strings.Join(users, " ") != "cast" || !anonymous {
+		t.Error(users, anonymous)
 	}
 }
 

@@ -10,29 +10,27 @@ import (
 	"valkey/cli/remote"
 )
 
-// LockedOut returns the users of from whose clients may be unable to log in to the server to, even after the commands
-// of UsersToCarry. It returns none if the users cannot be read, which that function reports.
-func LockedOut(from, to *remote.Node) (users []string) {
+// LockedOut returns the users of from that the server to lacks, even after the commands of UsersToCarry, and whether it
+// turns away the clients without a login that from admits. It finds neither if the users cannot be read, which that
+// function reports.
+func LockedOut(from, to *remote.Node) (users []string, anonymous bool) {
 	wanted, err := aclLines(from)
 	found, otherErr := aclLines(to)
 	if err != nil || otherErr != nil {
-		return nil
+		return nil, false
 	}
-	isOpen := func(line string) bool { return slices.Contains(strings.Fields(line), "nopass") }
 	for item, line := range wanted {
 		name, isUser := strings.CutPrefix(item, "user ")
-		switch {
-		case !isUser:
-		case name == cmp.Or(to.Target.User, "default"):
-			if isOpen(line) && !isOpen(found[item]) {
-				users = append(users, name)
-			}
-		case found[item] == "" && hasForeignRules(line, to):
+		if isUser && found[item] == "" && hasForeignRules(line, to) {
 			users = append(users, name)
 		}
 	}
 	slices.Sort(users)
-	return users
+	isOpen := func(lines map[string]string) bool {
+		return slices.Contains(strings.Fields(lines["user default"]), "nopass")
+	}
+	keepsItsDefault := cmp.Or(to.Target.User, "default") == "default" // Only the task's own user is not copied.
+	return users, keepsItsDefault && isOpen(wanted) && !isOpen(found)
 }
 
 // CheckReplicasLogin fails if primary would not admit a replica that logs in as example does.

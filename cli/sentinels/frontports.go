@@ -28,6 +28,10 @@ type FrontPort struct {
 	KeepsSessions, IsFormer bool
 	// CarriesMove is set if its clients keep their connections through cut-over and go-back.
 	CarriesMove bool
+	// HasServed is set if it is known to have had a client, and HasAnonymous if one uses an old server without a login.
+	HasServed, HasAnonymous bool
+	// ReachedAt is the time since which it has reached all destinations of a move. It is zero if that is unknown.
+	ReachedAt time.Time
 	// Unreached has the addresses of the servers that it does not reach.
 	Unreached []string
 	// Text says whom it reaches. Warning is "" if all is well.
@@ -46,6 +50,8 @@ func FrontPorts(replies ...resp.Value) (all []FrontPort) {
 				ID: r["id"], IP: r["ip"], Port: r["port"], Clients: r.Int("clients"), Text: r["text"], Warning: r["warning"],
 				KeepsSessions: r["keeps-sessions"] == "yes", IsFormer: r["former"] == "yes",
 				Unreached: strings.Fields(r["unreached-servers"]), CarriesMove: r["carries-move"] == "yes",
+				HasServed: r["has-served"] == "yes" || r.Int("clients") > 0, HasAnonymous: r["has-anonymous"] == "yes",
+				ReachedAt: timeAgo(r, "move-reached-ms-ago"),
 			})
 		}
 	}
@@ -57,6 +63,14 @@ func FrontPorts(replies ...resp.Value) (all []FrontPort) {
 		seen[key] = true
 		return isRepeat
 	})
+}
+
+// timeAgo returns the time that a field in milliseconds stands for, or the zero time if it is empty.
+func timeAgo(r Row, field string) time.Time {
+	if r[field] == "" {
+		return time.Time{}
+	}
+	return time.Now().Add(-time.Duration(r.Int(field)) * time.Millisecond)
 }
 
 // askForFrontPorts returns the replies to FRONT-PORTS by the name of the primary, from the listed sentinels that answer

@@ -17,8 +17,10 @@ import (
 
 const (
 	// frontPortsTryFor is how long after REHEARSE the sentinels know whether the front ports reach the destination of a
-	// move. A front port reports only failures, and needs two probes for one.
+	// move. A failure takes two probes, and a front port of release 0.8.0 reports no success.
 	frontPortsTryFor = 7 * time.Second
+	// frontPortsAskEvery is how often the sentinels are asked meanwhile.
+	frontPortsAskEvery = 300 * time.Millisecond
 	// At a sentinel with about crowdOfFrontPorts, they report less often, which takes crowdTriesLonger.
 	crowdOfFrontPorts = 150
 	crowdTriesLonger  = 3 * time.Second
@@ -53,16 +55,23 @@ func frontPortsAt(all []*remote.Node, name string) []sentinels.FrontPort {
 // triedFrontPorts is like frontPortsAt, but waits for the probes that the REHEARSE at askedAt has caused.
 func triedFrontPorts(all []*remote.Node, name string, askedAt time.Time) []sentinels.FrontPort {
 	ports := frontPortsAt(all, name)
-	if len(ports) == 0 {
-		return nil
-	}
 	end := askedAt.Add(frontPortsTryFor)
 	if len(ports) > crowdOfFrontPorts {
 		end = end.Add(crowdTriesLonger)
 	}
-	time.Sleep(time.Until(end))
-	return frontPortsAt(all, name)
+	for !haveReachedSince(ports, askedAt) && time.Now().Before(end) {
+		time.Sleep(frontPortsAskEvery)
+		ports = frontPortsAt(all, name)
+	}
+	return ports
 }
+
+func haveReachedSince(ports []sentinels.FrontPort, since time.Time) bool {
+	return !slices.ContainsFunc(ports, func(p sentinels.FrontPort) bool { return p.ReachedAt.Before(since) })
+}
+
+// mayBeUsed reports whether p has had a client, or cannot say so, since it reaches no sentinel.
+func mayBeUsed(p sentinels.FrontPort) bool { return p.HasServed || p.ID == "" }
 
 // frontPortGap says why the clients of p would be stranded if one of servers became the primary, or returns "".
 func frontPortGap(p sentinels.FrontPort, servers ...*remote.Node) string {
@@ -191,18 +200,26 @@ func (m *move) includeRehearsal(x *moveRehearsal, primary *remote.Node) {
 	ports := triedFrontPorts(m.dir.presentSentinels(), m.fleet.name, x.askedAt)
 	areFine := len(x.gaps) == 0 && x.untried == ""
 	for _, p := range ports {
-		if problem := frontPortGap(p, primary); problem != "" {
+		problem, later := frontPortGap(p, primary), frontPortGap(p, m.own...)
+		areFine = areFine && problem == ""
+		switch {
+		case problem != "" && mayBeUsed(p):
 			m.stopFor(p.IP, problem+", so its application would be stranded", frontPortRemedy)
-			areFine = false
-		} else if problem := frontPortGap(p, m.own...); problem != "" && primary != m.old.Node {
-			m.plan.doubt("%s, so it could not follow a failover: %s", problem, frontPortRemedy)
+		case problem != "":
+			m.plan.doubt("%s. No client of it is known, but any would be stranded: %s", problem, frontPortRemedy)
+		case later != "" && primary != m.old.Node:
+			m.plan.doubt("%s, so it could not follow a failover: %s", later, frontPortRemedy)
 		}
 	}
 	if areFine {
 		m.ui.Checked("the fleet's servers and sentinels connect and log in to %s", primary.Target.Address())
 	}
-	if areFine && len(ports) > 0 {
-		m.ui.Checked("asked to connect there, %s reported no failure", report.Count(len(ports), "front port"))
+	switch count := report.Count(len(ports), "front port"); {
+	case !areFine || len(ports) == 0:
+	case haveReachedSince(ports, x.askedAt):
+		m.ui.Checked("%s connected there", count)
+	default:
+		m.plan.note("%s reported no failure to connect there, but not each a success. One of release 0.8.0 never does", count)
 	}
 	if primary.Target.TLS && len(ports) > 0 {
 		m.plan.note("not tried: whether applications trust the certificate of %s, where a front port passes TLS "+
@@ -216,7 +233,7 @@ func (m *move) includeRehearsal(x *moveRehearsal, primary *remote.Node) {
 // minutes.
 func (m *move) checkFrontPorts(primary *remote.Node) (err error) {
 	for _, p := range frontPortsAt(m.dir.presentSentinels(), m.fleet.name) {
-		if problem := frontPortGap(p, primary); problem != "" {
+		if problem := frontPortGap(p, primary); problem != "" && mayBeUsed(p) {
 			err = cmp.Or(err, m.unlessSkipped(p.IP, problem, frontPortRemedy))
 		}
 	}

@@ -56,7 +56,7 @@ func (m *move) checkUnwatched() error {
 // examineOldClients names the old server's clients that bypass the front ports, and stops the plan at those of a front
 // port that could not log in to successor.
 func (m *move) examineOldClients(successor *remote.Node) {
-	users := preflight.LockedOut(m.old.Node, successor)
+	users, locksAnonymousOut := preflight.LockedOut(m.old.Node, successor)
 	samples := make([]preflight.Sample, visitorSamples)
 	lockedOut := map[string]int{} // in how many samples, by host
 	for i := range samples {
@@ -75,9 +75,14 @@ func (m *move) examineOldClients(successor *remote.Node) {
 	m.doubtDirectClients(samples)
 	for _, host := range slices.Sorted(maps.Keys(lockedOut)) {
 		if lockedOut[host] > visitorSamples/2 { // The front ports' counts lag.
-			m.stopFor(host, fmt.Sprintf("clients of the front port on %s are the user %s, which needs no password now, and "+
-				"get NOAUTH from the fleet unless they send its password", host, strings.Join(users, ", ")),
-				"give that application a user")
+			m.stopFor(host, fmt.Sprintf("clients of the front port on %s are the user %s, which cannot be copied to the fleet",
+				host, strings.Join(users, ", ")), "create it there")
+		}
+	}
+	for _, p := range frontPortsAt(m.dir.sentinels, m.fleet.name) {
+		if locksAnonymousOut && p.HasAnonymous {
+			m.stopFor(p.IP, fmt.Sprintf("clients of the front port at %s send no password, and would get NOAUTH from the fleet",
+				p.Address()), "have that application log in, as a user of its own or as default with the fleet's password")
 		}
 	}
 }
@@ -103,7 +108,7 @@ func (m *move) doubtDirectClients(samples []preflight.Sample) {
 
 // examineFleetClients stops the plan at the fleet's clients whose users the old server would lack.
 func (m *move) examineFleetClients() {
-	users := preflight.LockedOut(m.fleet.primary, m.old.Node)
+	users, _ := preflight.LockedOut(m.fleet.primary, m.old.Node) // The sentinels' own login shows a password that differs.
 	if len(users) == 0 {
 		return
 	}

@@ -20,6 +20,8 @@ type breakage struct {
 	isHarmless bool
 	// isSeenByCheck says that check has to name what the dry run refuses.
 	isSeenByCheck bool
+	// failsCheck says that check names a gap, although it is harmless to the task.
+	failsCheck bool
 	// stopsFailovers says that check fails after the cut-over too. A gap of the way back alone is only a warning.
 	stopsFailovers bool
 	// after, unless nil, examines the site after a task that has worked.
@@ -66,6 +68,15 @@ func strangeFleetCertificate(s *site) error {
 		s.stranger.KeyFile("node"))(s)
 }
 
+// cutOffUnusedFrontPort starts a front port without clients on the old replica's machine, which cannot reach the fleet.
+func cutOffUnusedFrontPort(s *site) error {
+	if err := lab.DropNewCalls([]*lab.Host{s.oldReplica}, s.fleet, serverPort); err != nil {
+		return err
+	}
+	_, err := s.launchFrontPort(s.oldReplica)
+	return err
+}
+
 func breakages() []breakage { return slices.Concat(beforeCutOver(), beforeGoBack()) }
 
 func beforeCutOver() []breakage {
@@ -89,6 +100,10 @@ func beforeCutOver() []breakage {
 				s.order(s.old, "ACL", "SETUSER", "default", "-config|set"))
 		}},
 		{name: "in-no-login", setup: setup{isOpen: true}},
+		{name: "in-no-login-relayed", setup: setup{isOpen: true, isRelayed: true}},
+		{name: "in-default-login", setup: setup{isOpen: true, sendsPassword: true}, isHarmless: true},
+		{name: "in-default-login-relayed", setup: setup{isOpen: true, sendsPassword: true, isRelayed: true}, isHarmless: true},
+		{name: "in-unused-front", strike: cutOffUnusedFrontPort, isHarmless: true, failsCheck: true},
 	}
 	for i := range all {
 		all[i].task = cutOver

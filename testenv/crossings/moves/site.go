@@ -54,6 +54,10 @@ type setup struct {
 	isPublished bool
 	// isOpen leaves the old side without a password, and the application without a login.
 	isOpen bool
+	// sendsPassword has that application log in as default with the fleet's password all the same.
+	sendsPassword bool
+	// isRelayed leaves --keep-sessions out.
+	isRelayed bool
 	// oldLines are added to the old server's file.
 	oldLines string
 }
@@ -206,13 +210,8 @@ func (s *site) startFleet(ctx context.Context) error {
 }
 
 func (s *site) startFrontPort(ctx context.Context) error {
-	front := s.app.NewService("front", slices.Concat([]string{
-		s.program("valkey-sentinel"), "front", "--keep-sessions", "--name", name, "--port", strconv.Itoa(frontPort),
-		"--sentinels", s.addresses(sentinelPort),
-	}, s.tlsOptions())...)
-	front.Env = []string{"VALKEY_FRONT_SENTINEL_AUTH=" + password, "STATE_DIRECTORY=" + s.app.Dir}
-	s.services = append(s.services, front)
-	if err := front.Start(); err != nil {
+	front, err := s.launchFrontPort(s.app)
+	if err != nil {
 		return err
 	}
 	return front.AwaitReady(ctx, func() error {
@@ -222,6 +221,20 @@ func (s *site) startFrontPort(ctx context.Context) error {
 		}
 		return conn.Close()
 	})
+}
+
+func (s *site) launchFrontPort(h *lab.Host) (*lab.Service, error) {
+	command := slices.Concat([]string{
+		s.program("valkey-sentinel"), "front", "--name", name, "--port", strconv.Itoa(frontPort),
+		"--sentinels", s.addresses(sentinelPort),
+	}, s.tlsOptions())
+	if !s.setup.isRelayed {
+		command = append(command, "--keep-sessions")
+	}
+	front := h.NewService("front", command...)
+	front.Env = []string{"VALKEY_FRONT_SENTINEL_AUTH=" + password, "STATE_DIRECTORY=" + h.Dir}
+	s.services = append(s.services, front)
+	return front, front.Start()
 }
 
 func frontAddress() string { return "127.0.0.1:" + strconv.Itoa(frontPort) }

@@ -72,8 +72,11 @@ func (t *trial) startApplication(ctx context.Context) {
 		Addr: frontAddress(), MaxRetries: -1, ReadTimeout: serviceMax, PoolSize: 1,
 		Dialer: func(ctx context.Context, _, address string) (net.Conn, error) { return t.dial(ctx, t.app, address) },
 	}
-	if !t.setup.isOpen {
+	switch {
+	case !t.setup.isOpen:
 		options.Username, options.Password = appUser, appPassword
+	case t.setup.sendsPassword:
+		options.Username, options.Password = "default", password
 	}
 	t.application = traffic.NewApplication(ctx, 4*traffic.TestPace)
 	t.application.Counter("orders", redis.NewClient(options))
@@ -130,7 +133,7 @@ func (t *trial) compareCheck(ctx context.Context, isRefused bool) error {
 	}
 	said, err := t.task(ctx, "check")
 	switch isNamed := strings.Contains(said, b.task+" would "); {
-	case b.isHarmless && (err != nil || isNamed), isRefused && !isNamed:
+	case b.failsCheck && !isNamed, b.isHarmless && !b.failsCheck && (err != nil || isNamed), isRefused && !isNamed:
 		return fmt.Errorf("check disagrees with the dry run:\n%s", said)
 	case isRefused && (err != nil) != (b.task == cutOver || b.stopsFailovers):
 		return fmt.Errorf("check has the wrong exit status:\n%s", said)
