@@ -87,13 +87,25 @@ type CachedInfo struct {
 	AgeMs int64
 	// Text is the server's last INFO reply; "" if it has never answered.
 	Text string
+	// Rejections are what that reply shows in comparison with those before it. INFO-CACHE leaves them out.
+	Rejections []Rejection
 }
+
+// Rejection is a way in which a primary turns clients away.
+type Rejection = observe.Rejection
+
+// The values of Rejection.
+const (
+	RejectsConnections = observe.RejectsConnections
+	RejectsForMemory   = observe.RejectsForMemory
+	RejectsForReplicas = observe.RejectsForReplicas
+)
 
 // InfoCache are the last INFO replies of a primary and its replicas.
 func (m *Monitor) InfoCache(name string) ([]CachedInfo, bool) {
 	return view(m, name, func(w *watch) (out []CachedInfo) {
 		for _, s := range slices.Insert(w.fleet.Listed(), 0, w.fleet.Current()) {
-			out = append(out, CachedInfo{AgeMs: ageMs(m.world.Now, s.InfoAt), Text: s.InfoText})
+			out = append(out, CachedInfo{AgeMs: ageMs(m.world.Now, s.InfoAt), Text: s.InfoText, Rejections: s.Rejections()})
 		}
 		return out
 	})

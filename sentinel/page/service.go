@@ -16,6 +16,8 @@ var refusals = []*warning.Kind{
 	warning.SyncStalled, warning.SyncUnserved, warning.PrimaryIll, warning.SyncDiskless, warning.PrimaryIsReplica,
 }
 
+const replicasRemedy = "start a replica, or lower min-replicas-to-write"
+
 // service answers whether the applications are served.
 func (f *fleet) service() answer {
 	cutOff := f.FrontPorts.with(warning.FrontNoPrimary)
@@ -33,6 +35,9 @@ func (f *fleet) service() answer {
 		return isRefusing.answer("applications are not served: the primary answers, but takes no writes", sentence(why)).
 			withRemedy(remedy)
 	}
+	if a, ok := f.atLimit(); ok {
+		return a
+	}
 	return f.reach()
 }
 
@@ -45,12 +50,16 @@ func (f *fleet) failover() string {
 	return "a failover is under way"
 }
 
+func (f *fleet) primaryInWords() string {
+	if f.followsOld() {
+		return "the old server"
+	}
+	return "the primary"
+}
+
 // outage describes a primary that does not answer. Until a quorum agrees, the fault may be this sentinel's.
 func (f *fleet) outage() answer {
-	who := "the primary"
-	if f.followsOld() {
-		who = "the old server"
-	}
+	who := f.primaryInWords()
 	c, state, lead := isSilent, " does not answer this sentinel", "applications may not be served: "
 	if f.Primary.Health == down {
 		c, state, lead = isDown, " is down", "applications are not served: "
@@ -90,7 +99,7 @@ func (f *fleet) refusal() (why, remedy string) {
 	good, err := strconv.ParseInt(f.infoField("min_slaves_good_slaves"), 10, 64)
 	switch {
 	case err == nil && good < max(outlook.Parse(f.infoField(outlook.Field)).MinReplicas, 1):
-		return "the primary has fewer replicas than min-replicas-to-write", "start a replica, or lower the directive"
+		return "the primary has fewer replicas than min-replicas-to-write", replicasRemedy
 	case f.infoField("aof_last_write_status") == "err":
 		return "the primary cannot write its AOF", "free some space on its disk, or repair it"
 	case f.isStrict() && f.Record["sync-lease"] != "held":

@@ -171,6 +171,58 @@ func TestVerdict(t *testing.T) {
 	}
 }
 
+func TestAPrimaryAtALimit(t *testing.T) {
+	const (
+		memory      = "the primary refuses writes at maxmemory"
+		connections = "the primary refuses new connections at maxclients"
+		ours        = "failover_outlook:databases=16"
+		above       = "maxmemory:100 used_memory:101 "
+	)
+	for name, c := range map[string]struct {
+		info     string
+		rejected []monitor.Rejection
+		isOld    bool
+		want     string
+	}{
+		"ours is full":        {info: ours + ",refusal=OOM", want: memory},
+		"ours frees garbage":  {info: above + "maxmemory_policy:noeviction " + ours},
+		"stock is full":       {info: above + "maxmemory_policy:noeviction", want: memory},
+		"a cache evicts":      {info: above + "maxmemory_policy:allkeys-lru errorstat_OOM:count=7"},
+		"replicas' buffers":   {info: above + "maxmemory_policy:noeviction mem_not_counted_for_evict:1"},
+		"no maxmemory":        {info: "maxmemory:0 used_memory:101 maxmemory_policy:noeviction"},
+		"writes have got OOM": {rejected: []monitor.Rejection{monitor.RejectsForMemory}, want: memory},
+
+		"maxclients":      {info: "maxclients:10 connected_clients:8 connected_slaves:2", want: connections},
+		"room for one":    {info: "maxclients:10 connected_clients:7 connected_slaves:2 rejected_connections:7"},
+		"absent sessions": {info: "maxclients:10 connected_clients:12 absent_clients:3"},
+		"only a reserve":  {rejected: []monitor.Rejection{monitor.RejectsConnections}, want: connections},
+
+		"stock needs two replicas": {
+			info: "min_slaves_good_slaves:1", rejected: []monitor.Rejection{monitor.RejectsForReplicas}, isOld: true,
+			want: "the old server refuses writes for min-replicas-to-write",
+		},
+		"our replicas are back": {
+			info: "min_slaves_good_slaves:2 " + ours, rejected: []monitor.Rejection{monitor.RejectsForReplicas},
+		},
+	} {
+		changes := []change{served, func(v *views) { v.infos[0].Rejections = c.rejected }}
+		for line := range strings.FieldsSeq(c.info) {
+			changes = append(changes, info(line))
+		}
+		if c.isOld {
+			changes = append(changes, following)
+		}
+		f := fleetWith(changes...)
+		switch v := f.Verdict; {
+		case c.want == "" && v.Tone != toneGood,
+			c.want != "" && (v.Tone != toneBad || v.Sentence != "Applications are turned away: "+c.want+"."):
+			t.Errorf("%s: %s: %s", name, v.Tone, v.Sentence)
+		case !c.isOld && (f.State != "healthy" || len(f.Problems) > 0):
+			t.Errorf("%s: programs see %q and %v", name, f.State, f.Problems)
+		}
+	}
+}
+
 func TestStateKeepsItsMeaning(t *testing.T) {
 	if f := fleetWith(cutOff, stopped); f.State != "healthy" || !f.Possible {
 		t.Errorf("the state is %q", f.State)

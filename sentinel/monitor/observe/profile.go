@@ -26,6 +26,8 @@ type Profile struct {
 	Failed string
 
 	clients, maxclients uint64
+	// rejections counts the connections or commands that the server has refused.
+	rejections [rejectionKinds]uint64
 
 	// countsReplicas is set if min-replicas-to-write is in use. A stock Valkey or Redis shows only whether it is, not its
 	// value.
@@ -65,6 +67,12 @@ func (p *Profile) readLine(key, value string) {
 		p.clients = unsigned(value)
 	case "maxclients":
 		p.maxclients = unsigned(value)
+	case "rejected_connections":
+		p.rejections[RejectsConnections] = unsigned(value)
+	case "errorstat_OOM":
+		p.rejections[RejectsForMemory] = unsigned(attribute(value, "count="))
+	case "errorstat_NOREPLICAS":
+		p.rejections[RejectsForReplicas] = unsigned(attribute(value, "count="))
 	case "replica_copy_needs":
 		p.CopyNeeds = excerpt(value)
 	case "set_aside_items":

@@ -85,6 +85,8 @@ type Server struct {
 	overheardAt time.Duration
 	// refusedAt is when Troubles[Ordering] was last set.
 	refusedAt time.Duration
+	// rejectedUntil is when each kind of rejection stops counting.
+	rejectedUntil [rejectionKinds]time.Duration
 	// busy is set if the last reply to PING was BUSY, because a script is running.
 	busy         bool
 	infosPending int
@@ -261,6 +263,7 @@ func (s *Server) informed(r Reply, asked time.Duration) {
 	s.InfoAsked = asked
 	s.trackAcks(before.acks)
 	s.trackReplicaof(&before)
+	s.trackRejections(&before)
 	s.conns[env.Commands].informed = true
 	f.Answered = s
 	if s.RunID != before.RunID {
