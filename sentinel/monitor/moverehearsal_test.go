@@ -65,3 +65,38 @@ func TestBothWaysOfAMoveAreRehearsed(t *testing.T) {
 		}
 	}
 }
+
+func TestAnOldServerThatOnlyTheFleetHears(t *testing.T) {
+	const denied, timedOut = "-NOAUTH Authentication required.", "i/o timeout"
+	for name, c := range map[string]struct {
+		dial, reply string
+		isStopped   bool
+		want        string
+	}{
+		"a firewall":       {dial: timedOut, want: "follows the fleet, but for this sentinel it cannot be reached"},
+		"another password": {reply: denied, want: "follows the fleet, but for this sentinel it refuses PING"},
+		"a power cut":      {dial: timedOut, isStopped: true},
+	} {
+		e := movingWith(t, "10.0.0.3", nil)
+		if c.dial != "" {
+			e.end(serverC, c.dial)
+		} else {
+			e.live[serverC], e.infos[serverC] = c.reply, c.reply
+		}
+		before, warnings := e.infos[serverA], ""
+		for second := range 60 {
+			lag := 0
+			if c.isStopped {
+				lag = second
+			}
+			e.infos[serverA] = fmt.Sprintf("%s\r\nslave1:ip=10.0.0.3,port=6379,state=online,offset=0,lag=%d", before, lag)
+			e.advance(time.Second)
+			if warnings = e.field("warnings"); c.isStopped && strings.Contains(warnings, "[move-rehearsal]") {
+				t.Fatalf("%s, after %d s: %q", name, second, warnings)
+			}
+		}
+		if !c.isStopped && (!strings.Contains(warnings, c.want) || !strings.Contains(warnings, "[move-rehearsal]")) {
+			t.Errorf("%s: %q", name, warnings)
+		}
+	}
+}

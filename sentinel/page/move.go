@@ -2,6 +2,7 @@ package page
 
 import (
 	"fmt"
+	"strings"
 
 	"valkey/sentinel/warning"
 )
@@ -20,6 +21,8 @@ type move struct {
 	way answer
 }
 
+const mayBeClosed = "The way back may be closed. "
+
 func (f *fleet) followsOld() bool { return f.Record["move-state"] == "following" }
 
 // move returns nil for a fleet without an old server. The lack of a warning does not show that a rehearsal has taken
@@ -32,9 +35,12 @@ func (f *fleet) move() *move {
 	if f.followsOld() {
 		m, way, task = f.wayIn(), "in", "cut-over"
 	}
-	if f.problem(warning.MoveRehearsal) != nil && m.Tone != toneBad && m.way.clause == "" {
+	// A failed rehearsal says more than that the old server does not answer.
+	mayBeOpen := m.way.clause == "" || f.Record["move-old-server"] == "unknown"
+	if f.problem(warning.MoveRehearsal) != nil && m.Tone != toneBad && mayBeOpen {
 		clause := "the way " + way + " is not open"
-		m.Tone, m.Text, m.way = toneWarn, sentence(clause)+" "+m.Text, isWarned.answer(clause, "A rehearsal has failed.")
+		m.Text = sentence(clause) + " " + strings.TrimPrefix(m.Text, mayBeClosed)
+		m.Tone, m.way = toneWarn, isWarned.answer(clause, "A rehearsal has failed.")
 		m.Next = "Apply the remedy, and then run " + task + " --dry-run."
 	}
 	m.OldServer = f.Record["move-from"]
@@ -95,7 +101,7 @@ func (f *fleet) wayBack() move {
 	}
 	return move{
 		Tone: toneWarn,
-		Text: "The way back may be closed. The old server does not answer, or refuses the sentinels' password.",
+		Text: mayBeClosed + "The old server does not answer, or refuses the sentinels' password.",
 		Next: "Start it, or check its password and the network." + orEnd,
 		way:  isUnknown.answer("the way back may be closed", ""),
 	}

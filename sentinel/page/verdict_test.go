@@ -265,6 +265,7 @@ func TestMove(t *testing.T) {
 		{[]change{moved("unlinked")}, "warn", "is closed"},
 		{[]change{moved("writable")}, "warn", "second primary"},
 		{[]change{moved("unknown")}, "warn", "may be closed"},
+		{[]change{moved("unknown"), rehearsed}, "warn", "The way back is not open. The old server does not answer"},
 	} {
 		if m := fleetWith(c.changes...).Move; m.Tone != c.tone || !strings.Contains(m.Text+m.Next, c.says) {
 			t.Errorf("want %s, %q: %+v", c.tone, c.says, m)

@@ -4,6 +4,8 @@ package ha_test
 
 import (
 	"fmt"
+	"os"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -87,4 +89,28 @@ func TestCutOverWithoutTheOldServerPassesAStaleCopy(t *testing.T) {
 	reader.Do("CLIENT", "KILL", "USER", "default", "SKIPME", "no")
 	op.prints("has less than the fleet", "cut-over", "--dead", "--yes")
 	says(t, op.namedPrimary(), "kept", "GET", "later")
+}
+
+func TestStatusWarnsOfAnOldServerThatLocksTheSentinelsOut(t *testing.T) {
+	t.Parallel()
+	op, old := newMovingFleet(t, testenv.Valkey)
+	op.succeeds("cut-over", "--yes")
+	op.awaitReply(old, "master_link_status:up", "INFO")
+	op.check(op.Kill(syscall.SIGTERM, old))
+	file := op.file(old, "node.conf")
+	lines := slices.DeleteFunc(strings.Split(op.read(file), "\n"), func(line string) bool {
+		return strings.HasPrefix(line, "user ")
+	})
+	op.check(os.WriteFile(file, []byte(strings.Join(lines, "\n")+"\nrequirepass another\n"), 0o600))
+	op.check(op.Start(old))
+	for _, s := range op.Sentinels {
+		op.awaitReply(s, "[move-rehearsal]", "SENTINEL", "MASTER", ha.Name)
+	}
+	op.prints("go-back would fail or strand an application: the old server "+old.Addr+" follows the fleet", "status")
+	op.succeeds("status", "--check")
+
+	op.check(op.Kill(syscall.SIGKILL, old))
+	testenv.Eventually(t, testenv.Patience, "the warning ends with the old server", func() bool {
+		return !strings.Contains(op.succeeds("status"), "[move-rehearsal]")
+	})
 }

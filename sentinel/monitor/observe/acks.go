@@ -44,6 +44,16 @@ func (s *Server) Unheard() bool {
 	})
 }
 
+// AcknowledgesUnseen reports whether s still acknowledges the primary's stream, for at least lasts after it last
+// answered this sentinel's INFO. Being listed proves less: a dead replica stays in the list until repl-timeout.
+func (s *Server) AcknowledgesUnseen(lasts time.Duration) bool {
+	primary := s.Fleet.Current()
+	return slices.ContainsFunc(primary.acks, func(a ack) bool {
+		isLater := primary.InfoAsked-a.age >= max(s.InfoAt, s.Met)+lasts
+		return isLater && a.age <= ackPatience && s.Fleet.Same(a.from, s.Addr)
+	})
+}
+
 // Stuck reports whether s keeps acknowledging the same offset although the primary has sent more. The link works then,
 // so the fault is the replica's own, and another primary would not mend it.
 func (s *Server) Stuck() bool {

@@ -1,8 +1,10 @@
 package rehearsal
 
 import (
+	"cmp"
 	"slices"
 	"strings"
+	"time"
 
 	"valkey/sentinel/monitor/observe"
 	"valkey/sentinel/warning"
@@ -10,6 +12,10 @@ import (
 
 // During a move, a round also makes the connections of the task that would come next. Before the cut-over, the fleet's
 // servers are targets whatever their priority. Afterwards the old server is one, although it is hidden.
+
+// unseenLasts is how long the old server must outlive its last INFO to count as running. It covers the period of INFO,
+// the rounding of a replica's lag, and a new dial.
+const unseenLasts = 5 * time.Second
 
 // NextTask names the task that would pass the primary's role to the other side of the move.
 func NextTask(f *observe.Fleet) string {
@@ -54,7 +60,25 @@ func (r *Rehearsal) MoveWarning() (none warning.Warning) {
 	if !r.fleet.IsMoving() || r.fleet.Failover() != nil {
 		return none
 	}
-	return AsMoveWarning(slices.DeleteFunc(r.Gaps(), func(g Gap) bool { return !g.IsOfMove() })...)
+	gaps := slices.DeleteFunc(r.Gaps(), func(g Gap) bool { return !g.IsOfMove() })
+	return cmp.Or(AsMoveWarning(gaps...), r.unseenOrigin())
+}
+
+// unseenOrigin warns of an old server that follows the fleet, and that this sentinel cannot ask. No round finds that,
+// since only servers that answer take part.
+func (r *Rehearsal) unseenOrigin() (none warning.Warning) {
+	f := r.fleet
+	s := f.Replica(f.Config.MoveFrom)
+	if s == nil || f.FollowsOld() || !s.AcknowledgesUnseen(unseenLasts) {
+		return none
+	}
+	trouble := cmp.Or(s.Troubles[observe.Connecting], s.Troubles[observe.Pinging], s.Troubles[observe.AskingInfo])
+	if !trouble.Found() {
+		return none
+	}
+	parts := trouble.Parts()
+	cause := "the old server " + name(s) + " follows the fleet, but for this sentinel it " + parts.Problem
+	return warning.MoveRehearsal.With(NextTask(f), cause, inOneClause(parts.Remedy))
 }
 
 // inOneClause keeps a remedy whole for warning.Parse, which takes the last semicolon for its start.
