@@ -13,6 +13,7 @@ const (
 	MoveRehearsal     Code = "move-rehearsal"
 	NoNewLinks        Code = "no-new-links"
 	NoRoomBeside      Code = "no-room-beside"
+	OldServerBack     Code = "old-server-back"
 	OlderMembers      Code = "older-members"
 	PrimaryauthWrong  Code = "primaryauth-wrong"
 	PromotionDenied   Code = "promotion-denied"

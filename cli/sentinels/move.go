@@ -70,6 +70,7 @@ func (m *move) String() string {
 func (k *knowledge) sayMove(w io.Writer, fleet survey) {
 	name, m := fleet.primary["name"], moveOf(fleet.primary)
 	if m == nil {
+		k.group.warnOfRetired(w, fleet.primary)
 		return
 	}
 	fmt.Fprintf(w, "%s: %s\n", name, m)

@@ -48,6 +48,34 @@ func TestTheOldServerStaysOutAfterTheMove(t *testing.T) {
 	op.prints("exactly once through any single fault", "status")
 }
 
+func TestStatusNamesAnOldServerThatBootsOnItsOwn(t *testing.T) {
+	t.Parallel()
+	for _, program := range []testenv.Program{testenv.Ours, testenv.Redis} {
+		t.Run(program.String(), func(t *testing.T) {
+			t.Parallel()
+			op, old := newMovingFleet(t, program)
+			file := op.file(old, "node.conf")
+			asPrimary := op.read(file)
+			op.succeeds("cut-over", "--yes")
+			op.check(op.Kill(syscall.SIGKILL, old))
+			for _, s := range op.Sentinels {
+				op.ask(s, "SENTINEL", "SET", ha.Name, "move-from", "NO", "ONE")
+			}
+			for _, line := range []string{"", "replicaof 127.0.0.1 0\n"} {
+				if said := op.succeeds("status"); strings.Contains(said, old.Addr) {
+					t.Errorf("the old server is stopped, and status says:\n%s", said)
+				}
+				op.check(os.WriteFile(file, []byte(asPrimary+line), 0o600))
+				op.check(op.Start(old))
+				op.awaitReply(old, "role:", "INFO")
+				op.prints("warning: the old server "+old.Addr+" runs", "status")
+				op.succeeds("status", "--check")
+				op.check(op.Kill(syscall.SIGKILL, old))
+			}
+		})
+	}
+}
+
 func TestWaitHealthyNamesWhatACopyNeeds(t *testing.T) {
 	t.Parallel()
 	op, old := newMovingFleet(t, testenv.Ours)
