@@ -51,7 +51,8 @@ func (f *fleet) hidesLackOfReplicas() bool {
 func (f *fleet) isAtMaxclients() bool {
 	limit := f.infoNumber("maxclients")
 	taken := f.infoNumber("connected_clients") + f.infoNumber("connected_slaves") - f.infoNumber("absent_clients")
-	return limit > 0 && taken >= limit || f.hasRejected(monitor.RejectsConnections)
+	// Protected mode raises the same counter, so that counts only for a server that is at least half full.
+	return limit > 0 && (taken >= limit || 2*taken >= limit && f.hasRejected(monitor.RejectsConnections))
 }
 
 func (f *fleet) hasRejected(kind monitor.Rejection) bool {

@@ -178,6 +178,7 @@ func TestAPrimaryAtALimit(t *testing.T) {
 		ours        = "failover_outlook:databases=16"
 		above       = "maxmemory:100 used_memory:101 "
 	)
+	refusedOne := []monitor.Rejection{monitor.RejectsConnections}
 	for name, c := range map[string]struct {
 		info     string
 		rejected []monitor.Rejection
@@ -195,7 +196,8 @@ func TestAPrimaryAtALimit(t *testing.T) {
 		"maxclients":      {info: "maxclients:10 connected_clients:8 connected_slaves:2", want: connections},
 		"room for one":    {info: "maxclients:10 connected_clients:7 connected_slaves:2 rejected_connections:7"},
 		"absent sessions": {info: "maxclients:10 connected_clients:12 absent_clients:3"},
-		"only a reserve":  {rejected: []monitor.Rejection{monitor.RejectsConnections}, want: connections},
+		"protected mode":  {info: "maxclients:10 connected_clients:4", rejected: refusedOne},
+		"only a reserve":  {info: "maxclients:10 connected_clients:7", rejected: refusedOne, want: connections},
 
 		"stock needs two replicas": {
 			info: "min_slaves_good_slaves:1", rejected: []monitor.Rejection{monitor.RejectsForReplicas}, isOld: true,
