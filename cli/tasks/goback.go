@@ -127,7 +127,7 @@ func (t *goBack) planLink(ctx context.Context, since time.Time) {
 		switch err := t.fleet.checkReplica(old.Node); {
 		case errors.Is(err, errUnlinked):
 			return err
-		case err == nil && !t.hearsOld(since):
+		case isLinked(old.Node) && !t.hearsOld(since):
 			return errUnlinked
 		}
 		return nil // The first step waits for one that is in a full sync, or behind.
