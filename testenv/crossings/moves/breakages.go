@@ -102,7 +102,9 @@ func beforeCutOver() []breakage {
 		{name: "in-no-login", setup: setup{isOpen: true}},
 		{name: "in-no-login-relayed", setup: setup{isOpen: true, isRelayed: true}},
 		{name: "in-default-login", setup: setup{isOpen: true, sendsPassword: true}, isHarmless: true},
-		{name: "in-default-login-relayed", setup: setup{isOpen: true, sendsPassword: true, isRelayed: true}, isHarmless: true},
+		{
+			name: "in-default-login-relayed", setup: setup{isOpen: true, sendsPassword: true, isRelayed: true}, isHarmless: true,
+		},
 		{name: "in-unused-front", strike: cutOffUnusedFrontPort, isHarmless: true, failsCheck: true},
 	}
 	for i := range all {
