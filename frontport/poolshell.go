@@ -88,7 +88,8 @@ func (s *poolShell) DoubtSupport() { s.loop.route.support.Store(nil) }
 func (s *poolShell) IsOnThisMachine(a netip.Addr) bool { return s.loop.dispatcher.port.machine.has(a) }
 
 func (s *poolShell) Count(m core.Metric, delta int64) {
-	if port := s.loop.dispatcher.port; m == core.Anonymous {
+	port := s.loop.dispatcher.port
+	if m == core.Anonymous {
 		port.countAnonymous(delta)
 	} else {
 		port.stats.pools[m].Add(delta)
