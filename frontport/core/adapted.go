@@ -157,7 +157,7 @@ func (a *adaptation) report(frames []byte) {
 // isTimely reports whether an arriving subscriber is within the pause in which its new primary publishes nothing.
 func (a *adaptation) isTimely() bool {
 	p := a.link.session.pool
-	return p.OldServerPauses && p.Now-p.routedAt+p.watcher.stall < keep.OldPause-pauseMargin
+	return p.OldServerPauses && p.Now-p.routedAt+p.watcher.stalledAround(p.routedAt) < keep.OldPause-pauseMargin
 }
 
 // mayHandOver reports whether the server has stepped down in a hand-over. The sentinels close its subscribers before

@@ -190,11 +190,16 @@ func TestOldServerClosesSessionsWithoutAProof(t *testing.T) {
 func TestSubscriberGoesBackOnlyWithinThePause(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
-		delay            time.Duration
+		stall, delay     time.Duration
 		pauses, isClosed bool
-	}{{keep.OldPause / 2, true, false}, {keep.OldPause, true, true}, {0, false, true}} {
+	}{
+		{0, keep.OldPause / 2, true, false}, {0, keep.OldPause, true, true}, {0, 0, false, true},
+		{keep.OldPause, 0, true, true},
+	} {
 		r := liveRig(t, progressFrame(keep.Listens))
-		r.watcher.stall = 0 // The rig begins with an hour without pings.
+		r.watcher.recentStallsEnd -= time.Second // The rig begins with an hour without pings, which is then long over.
+		r.watcher.pingedAt -= c.stall
+		r.EndTurn()
 		r.answer(frame(keep.KindState, "SUBSCRIBE a\r\nKEEPSESSION '{\"history\":\"h\"}'\r\n") + progressFrame(keep.Moved))
 		r.lacksLinks = true
 		r.adapts = true

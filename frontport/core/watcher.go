@@ -3,6 +3,8 @@ package core
 import (
 	"slices"
 	"time"
+
+	"valkey/protocol/keep"
 )
 
 // watcher runs the watches of a pool's links, and sums them up in the metrics.
@@ -15,6 +17,8 @@ type watcher struct {
 	// stall is the longest recent gap between two pings, if the process has stalled, and stallEndedAt is its end. It is
 	// remembered for stallMemory.
 	stall, stallEndedAt time.Duration
+	// recentStalls is the sum of the last such gaps, each within keep.OldPause of the next. They end at recentStallsEnd.
+	recentStalls, recentStallsEnd time.Duration
 	// silent and serving are this pool's shares of SilentLinks and ServingLinks.
 	silent, serving int64
 }
@@ -52,8 +56,12 @@ func (r *watcher) ping() {
 	if p.Now-r.stallEndedAt > stallMemory {
 		r.stall = 0
 	}
-	if gap := p.Now - r.pingedAt; gap >= max(r.stall, 2*p.Timeouts.pingPeriod()) {
+	gap := p.Now - r.pingedAt
+	if gap >= max(r.stall, 2*p.Timeouts.pingPeriod()) {
 		r.stall, r.stallEndedAt = gap, p.Now
+	}
+	if gap >= 2*p.Timeouts.pingPeriod() {
+		r.recentStalls, r.recentStallsEnd = r.stalledAround(r.pingedAt)+gap, p.Now
 	}
 	r.pingedAt = p.Now
 	for _, k := range p.links.all {
@@ -61,6 +69,14 @@ func (r *watcher) ping() {
 		k.watch.tellSessions()
 		k.watch.ping()
 	}
+}
+
+// stalledAround returns by how much stalls may have delayed news that was read at a recent time.
+func (r *watcher) stalledAround(at time.Duration) time.Duration {
+	if at-r.recentStallsEnd >= keep.OldPause {
+		return 0
+	}
+	return r.recentStalls
 }
 
 func (r *watcher) report() {
