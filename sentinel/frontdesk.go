@@ -43,7 +43,7 @@ type frontDesk struct {
 	guests map[*session.Client]*waiter
 	// isWithdrawing is the last answer of registry.IsWithdrawing.
 	isWithdrawing bool
-	// unheld has those of them that have yet to check in with the roster of the present hold.
+	// unheld has those of them that have yet to check in with the roster of the present hold or pause.
 	unheld map[*session.Client]*waiter
 	// carriedAt is when the monitor was last sent monitor.Carried.
 	carriedAt time.Duration
@@ -125,9 +125,9 @@ func (f *frontDesks) emitted(e monitor.Emit) {
 func (f *frontDesks) refresh(d *frontDesk) {
 	s := f.s
 	d.primary, _ = s.monitor.Address(d.name)
-	held := d.roster.Holds
+	hadNotice := d.roster.HasNotice()
 	d.roster = s.roster(d.name)
-	if d.roster.Holds && !held {
+	if d.roster.HasNotice() && !hadNotice {
 		d.unheld = maps.Clone(d.guests)
 	}
 	d.roster.IsCrowded = f.isCrowded
@@ -148,9 +148,9 @@ func (f *frontDesks) refresh(d *frontDesk) {
 	}
 }
 
-// noteStamp tells the monitor once all guests have checked in with the stamp of a hold.
+// noteStamp tells the monitor once all guests have checked in with the stamp of a hold or a pause.
 func (f *frontDesks) noteStamp(d *frontDesk, cl *session.Client, stamp string) {
-	if !d.roster.Holds || stamp != d.roster.Stamp {
+	if !d.roster.HasNotice() || stamp != d.roster.Stamp {
 		return
 	}
 	delete(d.unheld, cl)

@@ -77,6 +77,9 @@ type Roster struct {
 	Stamp string `json:"stamp,omitempty"`
 }
 
+// HasNotice reports whether the sentinel waits for the front ports to check in with this roster.
+func (r *Roster) HasNotice() bool { return r.Holds || r.Pauses }
+
 // Hold returns how long the sentinel may hold a check-in.
 func (r *Roster) Hold() time.Duration {
 	if r.IsCrowded {

@@ -181,7 +181,7 @@ type Applied struct {
 	Changes []ledger.Change
 }
 
-// Held says that all front ports of a primary have heard that they are to hold their requests back; see Holds.
+// Held says that all front ports of a primary have heard what Holds or Pauses says.
 type Held struct{ Name string }
 
 // Carried says that a front port of a primary would carry its sessions to the old server of a move; see Pauses.

@@ -8,11 +8,14 @@ import (
 )
 
 // handingOver stages a move whose old server is from, and begins a coordinated failover to target.
-func handingOver(t *testing.T, from, target string) *stage {
+func handingOver(t *testing.T, from, target string, before ...Event) *stage {
 	t.Helper()
 	e, _ := moving(t, from)
 	e.infos[serverA] += "\r\nmaster_failover_state:no-failover"
 	e.advance(11 * time.Second)
+	for _, event := range before {
+		e.step(event)
+	}
 	e.step(StartFailover{Name: "m", Coordinated: true, Target: ledger.Addr{Host: target, Port: 6379}})
 	e.advance(100 * time.Millisecond)
 	return e
@@ -44,13 +47,13 @@ func TestOldServerStepsDownOnlyAfterAHold(t *testing.T) {
 }
 
 func TestOldServerTakesOverWithAPauseAndKeepsItsClients(t *testing.T) {
-	e := handingOver(t, "10.0.0.3", "10.0.0.3")
+	e := handingOver(t, "10.0.0.3", "10.0.0.3", Carried{Name: "m"})
+	if pauses, _ := e.mon.Pauses("m"); !pauses || e.said("[FAILOVER TO") {
+		t.Fatal("the pause is not announced first")
+	}
+	e.step(Held{Name: "m"})
 	if holds, _ := e.mon.Holds("m"); holds || !e.said("[FAILOVER TO") {
 		t.Fatal("a server of the fleet waits for a hold")
-	}
-	e.step(Carried{Name: "m"})
-	if pauses, _ := e.mon.Pauses("m"); !pauses {
-		t.Error("the pause is not announced")
 	}
 	e.infos[serverC] += promotedInfo
 	e.advance(time.Second)

@@ -118,7 +118,7 @@ type step struct {
 	refusal string
 	// calledOff is set once the old primary was told to abort the switchover.
 	calledOff bool
-	// heldAt is when the front ports have confirmed a hold, or 0.
+	// heldAt is when the front ports have confirmed a hold or a pause, or 0.
 	heldAt time.Duration
 	// separatesSince is when the order of awaitsSubscribers was sent, or 0. isSeparated is set once that is answered.
 	separatesSince time.Duration

@@ -33,9 +33,9 @@ func Holds(f *observe.Fleet) bool {
 	return fo != nil && fo.State == ledger.Promoting && fo.Way == ledger.Switchover && keepsNoSessions(f.Primary)
 }
 
-// Held records that the front ports hold their requests back.
+// Held records that the front ports have heard of the hold or the pause.
 func (d *Driver) Held() {
-	if f := d.Judge.Fleet; Holds(f) && d.state.heldAt == 0 {
+	if f := d.Judge.Fleet; d.hasNotice() && d.state.heldAt == 0 {
 		d.state.heldAt = f.Now
 		f.Timer.Touch()
 	}
@@ -59,14 +59,21 @@ func (d *Driver) Pauses() bool {
 	return false
 }
 
-// awaitsHold reports whether the front ports' last requests may still be unanswered. The primary would hold a write
-// among them, and nothing could then prove that it has not run.
+// hasNotice reports whether the front ports have to hear of the switchover before it begins.
+func (d *Driver) hasNotice() bool { return Holds(d.Judge.Fleet) || d.Pauses() }
+
+// awaitsHold reports whether they may not have, or their last requests before a hold may still be unanswered. The
+// primary would hold a write among those, and nothing could then prove that it has not run.
 func (d *Driver) awaitsHold() bool {
 	f, end := d.Judge.Fleet, d.state.since+holdMax
-	if d.state.heldAt != 0 {
+	switch {
+	case d.state.heldAt == 0:
+	case Holds(f):
 		end = d.state.heldAt + holdWait
+	default:
+		return false
 	}
-	return Holds(f) && d.state.sentAt == 0 && !f.Timer.Due(end)
+	return d.hasNotice() && d.state.sentAt == 0 && !f.Timer.Due(end)
 }
 
 // awaitsSubscribers separates the subscribers' messages of the two primaries, before anybody learns of the new one. It

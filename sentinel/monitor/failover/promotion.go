@@ -144,7 +144,7 @@ func (d *Driver) switchOver(fo *ledger.Failover, s *observe.Server) {
 	f := d.Judge.Fleet
 	old := d.Judge.Fleet.Primary
 	limit, hold := d.Judge.Fleet.Config.FailoverTimeout, time.Duration(0)
-	if Holds(f) {
+	if d.hasNotice() {
 		hold = holdMax
 	}
 	// The link of an old server cannot be rehearsed, and writers wait for as long as it fails.
