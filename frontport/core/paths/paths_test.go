@@ -357,7 +357,7 @@ func TestAServerThatIsListedAgainIsTriedAtOnce(t *testing.T) {
 }
 
 func TestOnlyAnAnswerProvesThatAServerIsReached(t *testing.T) {
-	for result, want := range map[Result]bool{Unavailable: true, Silent: false, Distrusted: false, Unreachable: false} {
+	for result, want := range map[Result]bool{Unavailable: true, Refusing: false, Silent: false, Unreachable: false} {
 		w := newWorld(plain)
 		w.pass(time.Second, nil)
 		if age := w.Reached(w.now)["b"]; age != 1000 {

@@ -89,7 +89,7 @@ type path struct {
 	failingSince time.Duration
 	// misses counts the probes in a row that have not reached the server.
 	misses int
-	// reachedAt is when the last probe began, if the server has answered it. Otherwise it is 0.
+	// reachedAt is when the last probe began, if the server has admitted it. Otherwise it is 0.
 	reachedAt time.Duration
 	tally     Tally
 	// hasFailedClient is set from DialFailed until a probe finds the server Serving.
@@ -201,7 +201,7 @@ func (t *Table) Record(address string, o Outcome, now time.Duration) (isLost boo
 	p.isProbing = false
 	p.last = o
 	p.reachedAt = 0
-	if o.Result <= Refusing {
+	if o.Result <= Unavailable {
 		p.reachedAt = p.beganAt
 	}
 	if o.Result == Serving || address != t.scene.Primary {
