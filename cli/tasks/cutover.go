@@ -92,6 +92,7 @@ func (t *cutOver) planHandOver(ctx context.Context) {
 	p.include(preflight.ScriptsLeft(old, t.successor))
 	p.include(preflight.Evictions(t.own...))
 	t.examineOldClients(t.successor)
+	t.examineLimits(t.successor, total(t.relayed()))
 	if other := t.fleet.record["move-other-primary"]; other != "" {
 		p.doubt("the old side has a second primary, %s, whose writes the fleet will not have: stop it", other)
 	}

@@ -95,6 +95,8 @@ func (t *goBack) planHandOver(ctx context.Context, rehearsal *moveRehearsal) err
 	p.require(preflight.CheckPermitsSync(old, primary))
 	t.planTarget()
 	t.examineFleetClients()
+	v, _ := t.visitors(primary) // If they cannot be listed, the front ports' own counts remain.
+	t.examineLimits(old, max(total(v.Clients), total(t.relayed())))
 	if !preflight.SharesLogin(primary) { // The replicas' user is among those that are copied.
 		rehearsal.gaps = slices.DeleteFunc(rehearsal.gaps, func(g moveGap) bool { return g.isLogin })
 	}

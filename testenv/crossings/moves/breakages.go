@@ -1,9 +1,12 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
+
+	"github.com/redis/go-redis/v9"
 
 	"valkey/testenv/lab"
 )
@@ -77,6 +80,21 @@ func cutOffUnusedFrontPort(s *site) error {
 	return err
 }
 
+// crowd gives the front port more idle clients than the servers of g have room for.
+func crowd(g group) func(*site) error {
+	const clients = 60
+	return func(s *site) error {
+		for range clients {
+			client := redis.NewClient(s.applicationOptions())
+			s.idleClients = append(s.idleClients, client)
+			if err := client.Ping(context.Background()).Err(); err != nil {
+				return err
+			}
+		}
+		return onEach(g, "CONFIG", "SET", "maxclients", clients/2)(s)
+	}
+}
+
 func breakages() []breakage { return slices.Concat(beforeCutOver(), beforeGoBack()) }
 
 func beforeCutOver() []breakage {
@@ -94,6 +112,8 @@ func beforeCutOver() []breakage {
 		{name: "in-old-certificate", setup: withTLS, strike: strangeClientCertificate, isSeenByCheck: true},
 		{name: "in-primaryauth", strike: onEach(firstServer, "CONFIG", "SET", "primaryauth", "wrong"), isSeenByCheck: true},
 		{name: "in-no-psync", strike: onEach(fleet, "CONFIG", "SET", "primaryuser", "nobody"), isSeenByCheck: true},
+		{name: "in-maxclients", strike: crowd(fleet)},
+		{name: "in-min-replicas", strike: onEach(fleet, "CONFIG", "SET", "min-replicas-to-write", 5)},
 		{name: "in-no-failover", strike: onEach(oldServer, "ACL", "SETUSER", "default", "-failover")},
 		{name: "in-no-config-set", strike: func(s *site) error {
 			return errors.Join(s.order(s.old, "CONFIG", "SET", "masterauth", "former"),
@@ -143,6 +163,8 @@ func beforeGoBack() []breakage {
 			name: "back-primaryauth", strike: onEach(fleet, "CONFIG", "SET", "primaryauth", "wrong"), isSeenByCheck: true,
 			stopsFailovers: true,
 		},
+		{name: "back-maxclients", strike: crowd(oldServer)},
+		{name: "back-min-replicas", strike: onEach(oldServer, "CONFIG", "SET", "min-replicas-to-write", 5)},
 		{name: "back-no-psync", strike: onEach(oldServer, "ACL", "SETUSER", "default", "-psync")},
 		{name: "back-no-setuser", strike: onEach(oldServer, "ACL", "SETUSER", "default", "-acl|setuser")},
 		{name: "back-user-with-role", strike: func(s *site) error {

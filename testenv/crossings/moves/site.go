@@ -15,6 +15,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/redis/go-redis/v9"
+
 	"valkey/testenv"
 	"valkey/testenv/lab"
 	"valkey/testenv/shipped"
@@ -42,6 +44,8 @@ type site struct {
 	old, oldReplica, app, operator *lab.Host
 	fleet                          []*lab.Host
 	services                       []*lab.Service
+	// idleClients are those of the front port beside the application.
+	idleClients []*redis.Client
 	// authority has signed all certificates but the one of stranger, which is its own.
 	authority, stranger *testenv.Authority
 	tls                 *tls.Config
@@ -89,6 +93,9 @@ func (s *site) open(dir string) (err error) {
 }
 
 func (s *site) close() error {
+	for _, client := range s.idleClients {
+		_ = client.Close() // The outcome is known by now.
+	}
 	for _, service := range s.services {
 		service.Kill()
 	}

@@ -67,19 +67,23 @@ func (o *options) try(ctx context.Context, b breakage) (outcome string, err erro
 	return t.compare(ctx)
 }
 
-func (t *trial) startApplication(ctx context.Context) {
+func (s *site) applicationOptions() *redis.Options {
 	options := &redis.Options{
 		Addr: frontAddress(), MaxRetries: -1, ReadTimeout: serviceMax, PoolSize: 1,
-		Dialer: func(ctx context.Context, _, address string) (net.Conn, error) { return t.dial(ctx, t.app, address) },
+		Dialer: func(ctx context.Context, _, address string) (net.Conn, error) { return s.dial(ctx, s.app, address) },
 	}
 	switch {
-	case !t.setup.isOpen:
+	case !s.setup.isOpen:
 		options.Username, options.Password = appUser, appPassword
-	case t.setup.sendsPassword:
+	case s.setup.sendsPassword:
 		options.Username, options.Password = "default", password
 	}
+	return options
+}
+
+func (t *trial) startApplication(ctx context.Context) {
 	t.application = traffic.NewApplication(ctx, 4*traffic.TestPace)
-	t.application.Counter("orders", redis.NewClient(options))
+	t.application.Counter("orders", redis.NewClient(t.applicationOptions()))
 }
 
 // checkService fails if the application is not served, or has lost or doubled a write. It may have had errors.
