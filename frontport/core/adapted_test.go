@@ -248,3 +248,18 @@ func TestSessionIsAnonymousUntilItLogsInOrLeaves(t *testing.T) {
 		}
 	}
 }
+
+func TestProtectedSessionAwaitsItsHandOverToAnOldServer(t *testing.T) {
+	t.Parallel()
+	for _, isGoBack := range []bool{false, true} {
+		r := liveRig(t, recoveryPoint(1, 0))
+		r.request("GET large\r\n")
+		r.OldServerPauses = isGoBack
+		r.Reroute(nil)
+		r.EndTurn()
+		r.pass(5 * protectedHandOverWaitMax)
+		if waits := r.session.phase == live; waits != isGoBack {
+			t.Errorf("in a go-back: %t; it waits: %t", isGoBack, waits)
+		}
+	}
+}

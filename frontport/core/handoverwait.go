@@ -24,11 +24,18 @@ type handOverWait struct {
 func (w *handOverWait) begin() {
 	s := w.session
 	now := s.pool.Now
-	if s.isRecoverable() && !s.replies.isBackedUp() && now-s.carrier.progress().heardAt >= silentAfter || w.isHopeless() {
+	if w.mayRecover() && !s.replies.isBackedUp() && now-s.carrier.progress().heardAt >= silentAfter || w.isHopeless() {
 		s.move()
 		return
 	}
 	s.pool.keepTime(s)
+}
+
+// mayRecover reports whether the session can do without the hand-over. The old server of a move recovers nothing, and a
+// slow client may not have come to the report that its protection has ended.
+func (w *handOverWait) mayRecover() bool {
+	p := w.session.pool
+	return w.session.isRecoverable() && !p.OldServerPauses && !p.shell.Adapts()
 }
 
 // isHopeless reports whether the former primary has been silent for too long to hand over within the recovery time,
@@ -73,7 +80,7 @@ func (w *handOverWait) tick() {
 		quietSince = max(quietSince, s.carrier.progress().at)
 	}
 	patience := handOverWaitMax
-	if s.isRecoverable() {
+	if w.mayRecover() {
 		patience = protectedHandOverWaitMax
 	}
 	if now-quietSince >= patience || now-w.began >= backlogMax || w.isHopeless() {
