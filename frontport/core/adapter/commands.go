@@ -129,7 +129,7 @@ func kindOf(argv [][]byte) kind {
 	case "monitor", "sync", "psync", "replconf":
 		return obscures
 	case "set", "mset", "rename", "pfmerge", "xsetid", "swapdb", "flushdb", "flushall", "save", "config", "acl",
-		"function", "memory", "slowlog", "commandlog", "debug": // These get OK with few words too.
+		"function", "memory", "slowlog", "commandlog", "debug", "fcall", "fcall_ro": // These may get OK too.
 		return ordinary
 	}
 	const authWordsMax = 3
