@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"valkey/sentinel/ledger"
 )
 
 const (
@@ -282,5 +284,23 @@ func TestAnotherOldPrimaryIsWarnedOfAfterTheCutOver(t *testing.T) {
 	e.advance(time.Minute)
 	if got := e.field("warnings"); !strings.Contains(got, "[old-primary-left]") {
 		t.Errorf("the warnings are %q", got)
+	}
+}
+
+func TestAnOldReplicaThatIsDownStaysWatchedForADay(t *testing.T) {
+	e, w := moving(t, "10.0.0.9")
+	isWatched := func() bool { return w.fleet.Replica(ledger.Addr{Host: "10.0.0.3", Port: 6379}) != nil }
+	e.infos[serverA] = strings.ReplaceAll(e.infos[serverA], "ip=10.0.0.3,", "ip=10.0.0.2,")
+	e.infos[serverC] += "\r\nmaster_host:10.0.0.9\r\nmaster_link_status:down"
+	e.advance(time.Minute)
+	e.end(serverC, "connection refused")
+	e.advance(5 * time.Minute)
+	if !isWatched() {
+		t.Fatal("it is forgotten, and could return with frozen data")
+	}
+	w.fleet.Replica(ledger.Addr{Host: "10.0.0.3", Port: 6379}).InfoAt -= 24 * time.Hour
+	e.advance(time.Minute)
+	if isWatched() {
+		t.Error("it is watched for ever")
 	}
 }

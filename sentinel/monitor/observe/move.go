@@ -1,6 +1,8 @@
 package observe
 
 import (
+	"time"
+
 	"valkey/internal/hosts"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor/env"
@@ -13,6 +15,9 @@ import (
 // movingMark ends each hello during a move. Stock sentinels ignore a hello with a ninth field. If they knew ours, they
 // would need their votes, and could no longer replace the old server.
 const movingMark = ",moving"
+
+// oldReplicaMemory is how long an old replica that is down stays watched. Its address may pass to another program.
+const oldReplicaMemory = 24 * time.Hour
 
 // IsMoving reports whether the fleet has an old server, before or after the cut-over.
 func (f *Fleet) IsMoving() bool { return f.Config.MoveFrom != ledger.Addr{} }
@@ -34,12 +39,14 @@ func (s *Server) IsOld() bool {
 func (s *Server) mayBeOld() bool { return s.IsOld() || s.Fleet.IsMoving() && s.InfoAt == 0 }
 
 // MattersToMove reports whether a move needs the hidden server s to stay watched. It may turn out to be the fleet's, or
-// become the old side's primary, or serve old data. One that has died as a primary boots as one.
+// become the old side's primary, or serve old data. One that has died as a primary boots as one, and a
+// replica may boot with frozen data.
 func (s *Server) MattersToMove() bool {
 	f := s.Fleet
 	isListed := s.ListedAt >= f.Primary.InfoAt
+	mayReturn := !s.Down() || s.Role == RolePrimary || f.Now-s.InfoAt < oldReplicaMemory
 	return s.IsOrigin() || isListed && (f.IsMoving() || s.IsRetired()) ||
-		!s.Down() && f.FollowsOld() || f.IsMoving() && s.IsOld() && (!s.Down() || s.Role == RolePrimary)
+		!s.Down() && f.FollowsOld() || f.IsMoving() && s.IsOld() && mayReturn
 }
 
 // LookUp resolves host if it is a name that matters here. The old side of a move may use names, whatever
