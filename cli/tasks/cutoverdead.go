@@ -63,6 +63,7 @@ func (t *cutOver) lookAtOldSide(x *moveRehearsal) (isReplaced bool) {
 			continue
 		}
 		seen = append(seen, n)
+		n.Patience = remote.SuspectMax // The applications are waiting.
 		err = n.Refresh()
 		switch role := cmp.Or(n.Info["role"], roles[queue[0]]); {
 		case role == "master" && err == nil && t.isStaleCopy(n):
