@@ -68,6 +68,7 @@ class FirstSync:
         self.check_modules()
         self.check_memory()
         self.check_output_limit()
+        self.check_confirmations()
         if self.obstacles and not force:
             raise Failure("\n".join([f"the first full sync from {self.old.title} would fail:", *self.obstacles,
                                      "To try it all the same, run with -e valkey_move_force=true."]))
@@ -143,6 +144,14 @@ class FirstSync:
             findings.append(f"The old server takes about {mib(rate)} of writes a second, and its limit for a replica "
                             f"is too low for those of a full sync. If it has the memory, send it: CONFIG SET "
                             f'client-output-buffer-limit "replica {enough}mb 0 0"')
+
+    def check_confirmations(self):
+        """Any replica confirms writes, but the old side's failover keeps only those that its own replicas have."""
+        waits = re.search(r"cmdstat_wait(aof)?:", str(self.old.reply("INFO", "commandstats")))
+        if int(self.info.get("connected_slaves", 0)) and (waits or "min_slaves_good_slaves" in self.info):
+            self.warnings.append("The old server will count the fleet's servers for WAIT and min-replicas-to-write, "
+                                 "and a failover of the old side loses the writes that only they have confirmed. If "
+                                 "you rely on those numbers, raise them as docs/guide/move.md says.")
 
     def write_rate(self):
         """Returns bytes a second, and whether they are exact. A server without a backlog counts only all its input."""
