@@ -1,10 +1,12 @@
 package tasks
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
 	"valkey/cli/client"
+	"valkey/cli/preflight"
 	"valkey/cli/remote"
 	"valkey/cli/sentinels"
 )
@@ -62,6 +64,9 @@ func (x *rehearsed) addMove(r *runner, name string, askedAt time.Time) error {
 	if x.follows && f.record["paused-by"] != "" {
 		x.addMoveGap("cut-over would fail, since failovers are paused", "run SENTINEL RESUME "+name)
 	}
+	if x.follows {
+		x.warnOfConfirmations(old, len(f.replicas))
+	}
 	isRehearsed := func(row sentinels.Row) bool { return row["check"] == "move" && row["result"] != "untried" }
 	if !slices.ContainsFunc(x.findings, isRehearsed) {
 		x.warnings = append(x.warnings, frontWarnings(frontPortsAt(r.dir.sentinels, name))...)
@@ -87,6 +92,7 @@ func (x *rehearsed) addMove(r *runner, name string, askedAt time.Time) error {
 			x.addMoveGap("go-back would strand an application: "+problem, frontPortRemedy)
 		}
 	}
+	x.addAdmission(f, old, destinations, ports)
 	if !x.follows {
 		m := &move{runner: r, fleet: f, old: oldServer{old}, own: f.servers()}
 		for _, err := range m.findOldReplicas().failures {
@@ -95,6 +101,48 @@ func (x *rehearsed) addMove(r *runner, name string, askedAt time.Time) error {
 		}
 	}
 	return nil
+}
+
+// addAdmission adds what would make the next primary turn the front ports' clients away.
+func (x *rehearsed) addAdmission(f *fleet, old *remote.Node, destinations []*remote.Node, ports []sentinels.FrontPort) {
+	task, fleetServers, arriving := "go-back", len(f.replicas)+1, int64(0)
+	if x.follows {
+		task, fleetServers = "cut-over", len(f.replicas)
+	}
+	for _, p := range ports {
+		arriving += p.Clients
+	}
+	for _, n := range destinations {
+		if n.Refresh() != nil {
+			continue // The sentinels' findings name it.
+		}
+		gaps, _ := limitGaps(n, fleetServers, arriving)
+		if _, locksAnonymousOut := preflight.LockedOut(old, n); locksAnonymousOut && x.follows {
+			gaps = append(gaps, anonymousGaps(ports)...)
+		}
+		for _, g := range gaps {
+			x.addMoveGap(task+" would strand an application: "+g.problem, g.remedy)
+		}
+	}
+}
+
+// warnOfConfirmations names an old server whose own replicas no longer have to confirm a write, since the fleet's do.
+func (x *rehearsed) warnOfConfirmations(old *remote.Node, fleetServers int) {
+	stats, err := old.Repeatable("INFO", "commandstats")
+	if err != nil || old.Refresh() != nil || len(old.Info.Replicas()) <= fleetServers {
+		return // The sentinels' findings name an old server that does not answer.
+	}
+	const loss = "so a failover of the old side can lose confirmed writes"
+	used := sentinels.Info(stats)
+	if used["cmdstat_wait"]+used["cmdstat_waitaof"] != "" {
+		x.warnings = append(x.warnings, fmt.Sprintf("the fleet's servers answer the old server's WAIT too, %s; have "+
+			"the applications wait for %d replicas more until the cut-over", loss, fleetServers))
+	}
+	limits, _ := old.Record("CONFIG", "GET", "min-slaves-to-write") // CONFIG may be switched off.
+	if old.Info["min_slaves_good_slaves"] != "" && limits.Int("min-slaves-to-write") <= int64(fleetServers) {
+		x.warnings = append(x.warnings, fmt.Sprintf("the fleet's servers alone meet the old server's "+
+			"min-replicas-to-write, %s; raise that by %d until the cut-over", loss, fleetServers))
+	}
 }
 
 // targets returns the servers that the primary would have to follow.

@@ -101,9 +101,9 @@ type moveRehearsal struct {
 	hasOlderSentinel bool
 }
 
-// moveGap is a connection that has failed.
+// moveGap is a connection that has failed, or would.
 type moveGap struct {
-	// host is where it began.
+	// host is the machine that --skip names for it.
 	host, problem, remedy string
 	// isLogin is set if a server has refused the login of the fleet's replicas, or their right to sync.
 	isLogin bool

@@ -79,12 +79,25 @@ func (m *move) examineOldClients(successor *remote.Node) {
 				host, strings.Join(users, ", ")), "create it there")
 		}
 	}
-	for _, p := range frontPortsAt(m.dir.sentinels, m.fleet.name) {
-		if locksAnonymousOut && p.HasAnonymous {
-			m.stopFor(p.IP, fmt.Sprintf("clients of the front port at %s send no password, and would get NOAUTH from the fleet",
-				p.Address()), "have that application log in, as a user of its own or as default with the fleet's password")
+	if locksAnonymousOut {
+		for _, g := range anonymousGaps(frontPortsAt(m.dir.sentinels, m.fleet.name)) {
+			m.stopFor(g.host, g.problem, g.remedy)
 		}
 	}
+}
+
+// anonymousGaps names the front ports that have clients without a login.
+func anonymousGaps(ports []sentinels.FrontPort) (gaps []moveGap) {
+	for _, p := range ports {
+		if p.HasAnonymous {
+			gaps = append(gaps, moveGap{
+				host:    p.IP,
+				problem: "clients of the front port at " + p.Address() + " send no password, and would get NOAUTH from the fleet",
+				remedy:  "have that application log in, as a user of its own or as default with the fleet's password",
+			})
+		}
+	}
+	return gaps
 }
 
 func isOfUsers(users []string) func(sentinels.Row) bool {

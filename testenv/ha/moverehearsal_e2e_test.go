@@ -114,3 +114,17 @@ func TestStatusWarnsOfAnOldServerThatLocksTheSentinelsOut(t *testing.T) {
 		return !strings.Contains(op.succeeds("status"), "[move-rehearsal]")
 	})
 }
+
+func TestCheckWarnsThatTheFleetConfirmsTheOldServersWrites(t *testing.T) {
+	t.Parallel()
+	op, old := newMovingFleet(t, testenv.Valkey)
+	startOldReplica(op, testenv.Valkey, old)
+	const loss = "can lose confirmed writes"
+	if said := op.succeeds("check"); strings.Contains(said, loss) {
+		t.Errorf("without a cause:\n%s", said)
+	}
+	op.ask(old, "CONFIG", "SET", "min-replicas-to-write", "1")
+	op.prints("min-replicas-to-write, so a failover of the old side "+loss, "check")
+	op.ask(old, "WAIT", "1", "100")
+	op.prints("wait for 3 replicas more", "check")
+}

@@ -112,14 +112,14 @@ func beforeCutOver() []breakage {
 		{name: "in-old-certificate", setup: withTLS, strike: strangeClientCertificate, isSeenByCheck: true},
 		{name: "in-primaryauth", strike: onEach(firstServer, "CONFIG", "SET", "primaryauth", "wrong"), isSeenByCheck: true},
 		{name: "in-no-psync", strike: onEach(fleet, "CONFIG", "SET", "primaryuser", "nobody"), isSeenByCheck: true},
-		{name: "in-maxclients", strike: crowd(fleet)},
+		{name: "in-maxclients", strike: crowd(fleet), isSeenByCheck: true},
 		{name: "in-min-replicas", strike: onEach(fleet, "CONFIG", "SET", "min-replicas-to-write", 5)},
 		{name: "in-no-failover", strike: onEach(oldServer, "ACL", "SETUSER", "default", "-failover")},
 		{name: "in-no-config-set", strike: func(s *site) error {
 			return errors.Join(s.order(s.old, "CONFIG", "SET", "masterauth", "former"),
 				s.order(s.old, "ACL", "SETUSER", "default", "-config|set"))
 		}},
-		{name: "in-no-login", setup: setup{isOpen: true}},
+		{name: "in-no-login", setup: setup{isOpen: true}, isSeenByCheck: true},
 		{name: "in-no-login-relayed", setup: setup{isOpen: true, isRelayed: true}},
 		{name: "in-default-login", setup: setup{isOpen: true, sendsPassword: true}, isHarmless: true},
 		{
@@ -163,7 +163,7 @@ func beforeGoBack() []breakage {
 			name: "back-primaryauth", strike: onEach(fleet, "CONFIG", "SET", "primaryauth", "wrong"), isSeenByCheck: true,
 			stopsFailovers: true,
 		},
-		{name: "back-maxclients", strike: crowd(oldServer)},
+		{name: "back-maxclients", strike: crowd(oldServer), isSeenByCheck: true},
 		{name: "back-min-replicas", strike: onEach(oldServer, "CONFIG", "SET", "min-replicas-to-write", 5)},
 		{name: "back-no-psync", strike: onEach(oldServer, "ACL", "SETUSER", "default", "-psync")},
 		{name: "back-no-setuser", strike: onEach(oldServer, "ACL", "SETUSER", "default", "-acl|setuser")},
