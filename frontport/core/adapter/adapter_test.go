@@ -191,7 +191,7 @@ func TestHandOver(t *testing.T) {
 		{name: "unknown setting", requests: "CLIENT NOVELTY ON", replies: "+OK", state: "closed"},
 		{name: "renamed SELECT", requests: "b840fc02d524045429941cc15f59e41cb7be6c52 2", replies: "+OK", state: "closed"},
 		{name: "renamed AUTH", requests: "LOGIN u p; GET a", replies: "+OK $-1", state: "closed"},
-		{name: "short writes", requests: "set a 1; INCR n; FT.DROPINDEX i; FCALL f 0", replies: "+OK :1 +OK +OK", state: "{}"},
+		{name: "short ones", requests: "set a 1; INCR n; FT.DROPINDEX i; FCALL f 0", replies: "+OK :1 +OK +OK", state: "{}"},
 		{name: "refused setting", requests: "CLIENT NOVELTY ON", replies: "-ERR", state: "{}"},
 		{name: "quit", requests: "QUIT", replies: "+OK", state: "closed"},
 		{name: "monitor", requests: "PING; MONITOR; PING", replies: "+PONG +OK +seen +PONG", state: "closed"},
