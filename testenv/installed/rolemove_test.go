@@ -42,6 +42,19 @@ func TestRoleChecksTheOldServer(t *testing.T) {
 	s.hosts[0].want("ls /etc/valkey", "")
 }
 
+func TestRoleWarnsThatTheFleetAnswersTheOldServersWait(t *testing.T) {
+	s := newSite(t)
+	s.vars.ExactlyOnce = true
+	old := s.startOldServer("--protected-mode no")
+	old.run("systemd-run --unit replica valkey-server --dir /tmp --port 7001 --replicaof 127.0.0.1 7000")
+	old.run(oldCLI + "WAIT 1 60000")
+	out, err := s.play()
+	if err != nil {
+		t.Fatal(summary(out))
+	}
+	wantTexts(t, out, "will count the fleet's servers for WAIT")
+}
+
 func TestRoleRepairsAFailedFirstSync(t *testing.T) {
 	s := newSite(t)
 	s.vars.ExactlyOnce = true

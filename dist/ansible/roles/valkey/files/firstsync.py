@@ -147,7 +147,7 @@ class FirstSync:
 
     def check_confirmations(self):
         """Any replica confirms writes, but the old side's failover keeps only those that its own replicas have."""
-        waits = re.search(r"cmdstat_wait(aof)?:", str(self.old.reply("INFO", "commandstats")))
+        waits = {"cmdstat_wait", "cmdstat_waitaof"}.intersection(self.old.info("commandstats"))
         if int(self.info.get("connected_slaves", 0)) and (waits or "min_slaves_good_slaves" in self.info):
             self.warnings.append("The old server will count the fleet's servers for WAIT and min-replicas-to-write, "
                                  "and a failover of the old side loses the writes that only they have confirmed. If "

@@ -83,10 +83,11 @@ class Fleet:
         except json.JSONDecodeError:
             raise Refused(f"the {service} at {address or self.own}: {done.stdout}{done.stderr}") from None
 
-    def own_info(self):
+    def own_info(self, *sections):
         """Returns the fields of this machine's server, or none if it refuses. valkey-cli prints INFO as plain text."""
         try:
-            return dict(re.findall(r"^(\w+):(.*)$", self.send("server", ["INFO"]).stdout, re.MULTILINE))
+            text = self.send("server", ["INFO", *sections]).stdout
+            return dict(re.findall(r"^(\w+):(.*)$", text, re.MULTILINE))
         except Refused:
             return {}
 

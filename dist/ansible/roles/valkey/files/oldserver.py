@@ -35,8 +35,8 @@ class OldServer:
         except Refused:
             return None
 
-    def info(self):
-        return {key: value for key, value in self.link.own_info().items() if key != "error"}
+    def info(self, *sections):
+        return {key: value for key, value in self.link.own_info(*sections).items() if key != "error"}
 
     def directive(self, name):
         """Returns None if the server does not tell."""
