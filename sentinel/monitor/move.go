@@ -56,11 +56,9 @@ func (m *move) end() {
 }
 
 // isShown reports whether SENTINEL REPLICAS has the replica s. The fleet's servers follow with replica-announced no,
-// which is meant for the old sentinels alone, and the tasks have to find them. A hand-over by hand leaves them all so.
+// which is meant for the old sentinels alone, and the tasks have to find each one until cut-over has made it strict.
 func (m *move) isShown(s *observe.Server) bool {
-	f := m.fleet
-	isAnnounced := func(o *observe.Server) bool { return o.Announced && !o.Hidden && o.Informed() }
-	return s.Announced || f.IsMoving() && (f.FollowsOld() || !slices.ContainsFunc(f.Replicas, isAnnounced))
+	return s.Announced || m.fleet.IsMoving() && s.MinSync == 0
 }
 
 // overhear takes a hello that a server has delivered, and reports whether it is from an old sentinel. That may have

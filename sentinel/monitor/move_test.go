@@ -304,3 +304,19 @@ func TestAnOldReplicaThatIsDownStaysWatchedForADay(t *testing.T) {
 		t.Error("it is watched for ever")
 	}
 }
+
+func TestAServerThatMissedTheCutOverIsShownUntilItIsStrict(t *testing.T) {
+	for minSync, want := range map[string]int{"0": 2, "1": 1} {
+		e, _ := staged(t, "m", []string{"10.0.0.2", "10.0.0.3"}, nothingMore)
+		for _, s := range []string{serverA, serverB, serverC} {
+			e.infos[s] += ourInfo
+		}
+		e.step(SetPrimary{Name: "m", Options: []Option{{Name: "move-from", Value: "10.0.0.9", Value2: "6379"}}})
+		e.advance(time.Minute)
+		e.infos[serverC] += "\r\nreplica_announced:0\r\nmin_sync_replicas:" + minSync
+		e.advance(time.Minute)
+		if rows, _ := e.mon.Replicas("m"); len(rows) != want {
+			t.Errorf("with min-sync-replicas %s, %d replicas are shown", minSync, len(rows))
+		}
+	}
+}
