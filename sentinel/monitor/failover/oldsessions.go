@@ -35,7 +35,8 @@ func Holds(f *observe.Fleet) bool {
 
 // Held records that the front ports have heard of the hold or the pause.
 func (d *Driver) Held() {
-	if f := d.Judge.Fleet; d.hasNotice() && d.state.heldAt == 0 {
+	f := d.Judge.Fleet
+	if d.hasNotice() && d.state.heldAt == 0 {
 		d.state.heldAt = f.Now
 		f.Timer.Touch()
 	}
