@@ -47,7 +47,7 @@ func TestRoleWarnsThatTheFleetAnswersTheOldServersWait(t *testing.T) {
 	s.vars.ExactlyOnce = true
 	old := s.startOldServer("--protected-mode no")
 	old.run("systemd-run --unit replica valkey-server --dir /tmp --port 7001 --replicaof 127.0.0.1 7000")
-	old.run(oldCLI + "WAIT 1 60000")
+	old.run("until " + oldCLI + "WAIT 1 100 | grep -qx 1; do :; done; " + oldCLI + "WAIT 0 0")
 	out, err := s.play()
 	if err != nil {
 		t.Fatal(summary(out))
