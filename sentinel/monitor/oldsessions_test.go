@@ -69,5 +69,7 @@ func TestOldServerTakesOverWithoutAPauseIfNoFrontPortNeedsIt(t *testing.T) {
 	}
 	e.infos[serverC] += promotedInfo
 	e.advance(time.Second)
-	e.expect("+switch-master", "no send "+serverC+" [[CLIENT PAUSE", "no [CLIENT PAUSE 500 WRITE]")
+	e.expect("+switch-master", "no send "+serverC+" [[CLIENT PAUSE", "no [CLIENT PAUSE 500 WRITE]",
+		"send "+serverC+" [[MULTI] [CONFIG REWRITE] [CLIENT UNPAUSE] [EXEC]]",
+		"no send "+serverC+" [[MULTI] [CONFIG REWRITE] [CLIENT KILL")
 }

@@ -139,8 +139,8 @@ func (d *Driver) endSwitchover(fo *ledger.Failover) {
 			}
 			switch {
 			case !f.Same(s.Addr, a) || !s.Up():
-			case follow == nil && d.Pauses():
-				welcome(s)
+			case follow == nil && keepsNoSessions(s):
+				d.welcome(s)
 			default:
 				s.Order(nil, killClients(commands, []string{"CLIENT", "UNPAUSE"})...)
 			}

@@ -109,7 +109,11 @@ func (d *Driver) awaitsSubscribers(fo *ledger.Failover, candidate *observe.Serve
 
 // welcome ends the switchover to an old server once that is announced. Its clients are the sessions that have just
 // arrived, so none is disconnected. A pause cannot be shortened, only replaced.
-func welcome(old *observe.Server) {
+func (d *Driver) welcome(old *observe.Server) {
+	if !d.Pauses() { // A front port that does not reach this sentinel may still bring sessions.
+		old.Order(nil, []string{"MULTI"}, []string{"CONFIG", "REWRITE"}, []string{"CLIENT", "UNPAUSE"}, []string{"EXEC"})
+		return
+	}
 	old.Order(nil, []string{"MULTI"}, []string{"CLIENT", "UNPAUSE"}, pause(keep.OldPause), []string{"EXEC"})
 }
 
