@@ -158,6 +158,10 @@ func (m *move) noteUncarried(ports []sentinels.FrontPort) {
 	if hosts := v.Those(func(c sentinels.Row) bool { return c.Int("redir") > 0 }); len(hosts) > 0 {
 		m.plan.note("clients that use CLIENT TRACKING with REDIRECT are closed once: %s", preflight.ListHosts(hosts))
 	}
+	if m.fleet.primary != m.old.Node {
+		m.plan.note("subscribers are closed once if they hear keyspace notifications, or need over 400 ms to reach the " +
+			"old server, as many with TLS do")
+	}
 	m.plan.note("not seen from here, and closed once: clients that use CLIENT REPLY, SELECT within MULTI, or a module's " +
 		"blocking command")
 }

@@ -488,3 +488,17 @@ func TestBulkLoadTakesAFewBytesARequest(t *testing.T) {
 		t.Errorf("the state is %s, and %d bytes are taken", state, r.frames.Progress.Taken)
 	}
 }
+
+func TestSubscriberOfKeyEventsDoesNotGoBack(t *testing.T) {
+	t.Parallel()
+	for request, isAccepted := range map[string]bool{
+		"SUBSCRIBE news": true, "PSUBSCRIBE /0.celery*": true, "SUBSCRIBE __keyevent@0__:expired": false,
+		"PSUBSCRIBE __key*__:*": false, "PSUBSCRIBE *": false, "PSUBSCRIBE _?key*": false,
+	} {
+		r := resumingRig(t, request+`; KEEPSESSION {"history":"h"}`)
+		r.answer(wire("*3 +" + strings.ToLower(strings.Fields(request)[0]) + " $1 x :1"))
+		if r.isAccepted != isAccepted || r.handshake == "" {
+			t.Errorf("%s: the answer is %q", request, r.handshake)
+		}
+	}
+}

@@ -106,7 +106,7 @@ func (a *Adapter) answer(frames []byte, isTimely bool) []byte {
 		return frames
 	case r.Reply != 0, r.Target, r.Redirect != 0, r.Aborted, r.Caching:
 		v.refusal = keep.ErrCommand
-	case a.state.listens() && (r.History == "" || !isTimely):
+	case a.state.listens() && (r.History == "" || !isTimely || a.state.hearsKeyEvents()):
 		v.refusal = keep.ErrMessages
 	default:
 		return a.accept(frames)

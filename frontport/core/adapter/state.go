@@ -51,6 +51,24 @@ func (s *state) listens() bool {
 	return len(s.subscriptions[0])+len(s.subscriptions[1])+len(s.subscriptions[2]) > 0
 }
 
+// hearsKeyEvents reports whether a subscription may get keyspace notifications. An old server that takes over expires
+// keys before any pause can begin, so such a subscriber would miss events without knowing.
+func (s *state) hearsKeyEvents() bool {
+	const prefix = "__key"
+	for name := range s.subscriptions[0] {
+		if strings.HasPrefix(name, prefix) {
+			return true
+		}
+	}
+	for pattern := range s.subscriptions[1] {
+		literal := pattern[:strings.IndexAny(pattern+"*", `*?[\`)]
+		if strings.HasPrefix(literal, prefix) || strings.HasPrefix(prefix, literal) {
+			return true
+		}
+	}
+	return false
+}
+
 func (s *state) isMovable() bool { return !s.isPinned && !s.lacksQueued }
 
 // follow applies the first reply to a request, and returns how many replies the request gets in all. text is nil if the
