@@ -103,8 +103,9 @@ func (f *follower) checkedIn(s *source, stamp string) {
 func (f *port) describe() checkin.Report {
 	r := checkin.Report{
 		ID: f.id, Port: f.number, Clients: uint32(f.stats.clients.Load()), KeepsSessions: f.options.KeepSessions,
-		CarriesMove: f.options.KeepSessions, IsFormer: f.isFormer.Load(), LostServers: f.prober.lostServers(),
-		HasServed: f.stats.hasServed.Load(),
+		IsFormer: f.isFormer.Load(), LostServers: f.prober.lostServers(), HasServed: f.stats.hasServed.Load(),
+		// Clients that came before the move began are relayed.
+		CarriesMove: f.options.KeepSessions && f.stats.relayed.Load() == 0,
 	}
 	if f.follower.isMoving.Load() {
 		r.Reached = f.prober.reachedServers()

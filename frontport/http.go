@@ -16,6 +16,8 @@ import (
 type stats struct {
 	// clients counts the clients that are being forwarded or are waiting for a primary.
 	clients atomic.Int64
+	// relayed counts those of them whose bytes are only copied.
+	relayed atomic.Int64
 	// pools has the sums over all pools of kept sessions.
 	pools [core.MetricCount]atomic.Int64
 

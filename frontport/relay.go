@@ -112,6 +112,7 @@ func (r *relay) adopt(client, server net.Conn, c *end) error {
 		return err
 	}
 	_ = client.Close()
+	r.port.stats.relayed.Add(1)
 	select {
 	case r.handed <- c:
 		r.wake()
@@ -291,6 +292,7 @@ func (r *relay) release(e *end) {
 			_ = unix.Close(int(each.fd)) // The descriptor is gone either way.
 		}
 	}
+	r.port.stats.relayed.Add(-1)
 	if e.isAnonymous || e.peer.isAnonymous {
 		r.port.countAnonymous(-1)
 	}

@@ -146,7 +146,8 @@ func (m *move) noteUncarried(ports []sentinels.FrontPort) {
 	}
 	if len(closing) > 0 {
 		m.plan.note("the clients of these front ports are closed once: %s. Workers may exit on that, so give them "+
-			"--keep-sessions, and upgrade any front port or sentinel of release 0.8.0 or older", preflight.ListHosts(closing))
+			"--keep-sessions, upgrade any front port or sentinel of release 0.8.0 or older, and restart any application "+
+			"that has been connected since before move-from was set", preflight.ListHosts(closing))
 	}
 	if !isAnyKept {
 		return
