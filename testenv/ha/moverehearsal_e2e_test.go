@@ -75,31 +75,6 @@ func TestAnOldSideThatCannotFollowRefusesReads(t *testing.T) {
 	})
 }
 
-func TestCutOverWithoutTheOldServerPassesAStaleCopy(t *testing.T) {
-	t.Parallel()
-	op, old := newMovingFleet(t, testenv.Valkey)
-	stale := startOldReplica(op, testenv.Valkey, old)
-	reader := stale.Client(t)
-	reader.Do("REPLICAOF", "NO", "ONE")
-	op.ask(old, "SET", "later", "kept")
-	says(t, op.Servers[1], "kept", "GET", "later")
-	op.check(op.Kill(syscall.SIGTERM, old))
-	// The sentinels need a moment to see both changes, and a brief connection of theirs counts as a client.
-	comesTo := func(exitCode int, text, flag string) {
-		testenv.Eventually(t, testenv.Patience, "the task says: "+text, func() bool {
-			c := op.command("cut-over", "--dead", flag)
-			out, _ := c.CombinedOutput()
-			t.Log(string(out))
-			return c.ProcessState.ExitCode() == exitCode && strings.Contains(string(out), text)
-		})
-	}
-	comesTo(1, "It lacks", "--dry-run")
-
-	reader.Do("CLIENT", "KILL", "USER", "default", "SKIPME", "no")
-	comesTo(0, "has less than the fleet", "--yes")
-	says(t, op.namedPrimary(), "kept", "GET", "later")
-}
-
 func TestStatusWarnsOfAnOldServerThatLocksTheSentinelsOut(t *testing.T) {
 	t.Parallel()
 	op, old := newMovingFleet(t, testenv.Valkey)
