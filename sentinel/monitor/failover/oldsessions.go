@@ -33,7 +33,7 @@ func Holds(f *observe.Fleet) bool {
 	return fo != nil && fo.State == ledger.Promoting && fo.Way == ledger.Switchover && keepsNoSessions(f.Primary)
 }
 
-// Held records that the front ports have heard of the hold or the pause.
+// Held records that the front ports have confirmed the hold or the pause.
 func (d *Driver) Held() {
 	f := d.Judge.Fleet
 	if d.hasNotice() && d.state.heldAt == 0 {
@@ -60,10 +60,10 @@ func (d *Driver) Pauses() bool {
 	return false
 }
 
-// hasNotice reports whether the front ports have to hear of the switchover before it begins.
+// hasNotice reports whether the switchover waits for the front ports to confirm a hold or a pause.
 func (d *Driver) hasNotice() bool { return Holds(d.Judge.Fleet) || d.Pauses() }
 
-// awaitsHold reports whether they may not have, or their last requests before a hold may still be unanswered. The
+// awaitsHold reports whether that is unconfirmed, or their last requests before a hold may still be unanswered. The
 // primary would hold a write among those, and nothing could then prove that it has not run.
 func (d *Driver) awaitsHold() bool {
 	f, end := d.Judge.Fleet, d.state.since+holdMax
