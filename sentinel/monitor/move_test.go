@@ -42,6 +42,13 @@ func TestAFollowingFleetKeepsApart(t *testing.T) {
 	}
 }
 
+func TestOfTheOldServersOnlyThePrimaryGetsHellos(t *testing.T) {
+	e, _ := moving(t, "10.0.0.1")
+	e.out = nil
+	e.advance(5 * time.Second)
+	e.expect(serverA+" [[PUBLISH", serverB+" [[PUBLISH", "no "+serverC+" [[PUBLISH")
+}
+
 func TestAFollowingFleetIsNeverPromoted(t *testing.T) {
 	e, w := moving(t, "10.0.0.1")
 	e.end(serverA, "connection refused")

@@ -127,7 +127,7 @@ func (w *watch) poll() {
 	for s := range w.survey.Servers {
 		s.TendLiveness()
 		s.Ask(w.judge.WitnessPeriod(s.Server, w.infoPeriod(s)))
-		if s.CarriesHellos() {
+		if s.CarriesHellos() && !s.IsBystander() {
 			s.Publish(s.InFailover || w.driver.MayBePaused(s.Server))
 		}
 	}

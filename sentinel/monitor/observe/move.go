@@ -35,6 +35,10 @@ func (s *Server) IsOld() bool {
 	return s.IsOrigin() || s.Fleet.IsMoving() && s.InfoAt != 0 && !s.KnowsEpochs || s.IsRetired()
 }
 
+// IsBystander reports whether s is an old server that the fleet neither follows nor would go back to. It gets no
+// hellos: once it is promoted, they would advance its offset, by which cut-over tells whether it has taken writes.
+func (s *Server) IsBystander() bool { return s.IsOld() && !s.IsOrigin() && s != s.Fleet.Current() }
+
 // mayBeOld is like IsOld, but includes a server that has yet to say what it is.
 func (s *Server) mayBeOld() bool { return s.IsOld() || s.Fleet.IsMoving() && s.InfoAt == 0 }
 
