@@ -9,6 +9,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"valkey/testenv"
 	"valkey/testenv/ha"
@@ -73,6 +74,51 @@ func TestAnOldSideThatCannotFollowRefusesReads(t *testing.T) {
 	testenv.Eventually(t, testenv.Patience, "its replica refuses reads", func() bool {
 		return strings.Contains(fmt.Sprint(replica.Do("GET", "price")), "MASTERDOWN")
 	})
+}
+
+func TestCutOverWithoutTheOldServerPassesAStaleCopy(t *testing.T) {
+	t.Parallel()
+	const helloPeriod = 2 * time.Second
+	op, old := newMovingFleet(t, testenv.Valkey)
+	stale := startOldReplica(op, testenv.Valkey, old)
+	reader := stale.Client(t)
+	reader.Do("REPLICAOF", "NO", "ONE")
+	op.ask(old, "SET", "later", "kept")
+	says(t, op.Servers[1], "kept", "GET", "later")
+	op.check(op.Kill(syscall.SIGTERM, old))
+	// The sentinels need a moment to see both changes, and a brief connection of theirs counts as a client.
+	comesTo := func(exitCode int, text, flag string) {
+		testenv.Eventually(t, testenv.Patience, "the task says: "+text, func() bool {
+			c := op.command("cut-over", "--dead", flag)
+			out, _ := c.CombinedOutput()
+			t.Log(string(out))
+			return c.ProcessState.ExitCode() == exitCode && strings.Contains(string(out), text)
+		})
+	}
+	comesTo(1, "It lacks", "--dry-run")
+
+	time.Sleep(helloPeriod) // A hello would advance its offset like a write.
+	reader.Do("CLIENT", "KILL", "USER", "default", "SKIPME", "no")
+	comesTo(0, "has less than the fleet", "--yes")
+	says(t, op.namedPrimary(), "kept", "GET", "later")
+}
+
+func TestGoBackCountsOnlyTheServersThatRun(t *testing.T) {
+	t.Parallel()
+	op, old := newMovingFleet(t, testenv.Valkey)
+	op.succeeds("cut-over", "--yes")
+	op.awaitReply(old, "master_link_status:up", "INFO")
+	primary := op.namedPrimary()
+	lost := op.Servers[1+slices.IndexFunc(op.Servers[1:], func(n *ha.Node) bool { return n != primary })]
+	op.check(op.Kill(syscall.SIGKILL, lost))
+	for _, s := range op.Sentinels {
+		op.awaitReply(s, "s_down", "SENTINEL", "REPLICAS", ha.Name)
+	}
+	op.ask(old, "CONFIG", "SET", "min-replicas-to-write", "3")
+	op.fails("would refuse writes with its 2 replicas", "go-back", "--yes")
+	op.ask(old, "CONFIG", "SET", "min-replicas-to-write", "2")
+	op.succeeds("go-back", "--yes")
+	says(t, old, "OK", "SET", "after", "1")
 }
 
 func TestStatusWarnsOfAnOldServerThatLocksTheSentinelsOut(t *testing.T) {
