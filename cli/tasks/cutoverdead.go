@@ -67,7 +67,7 @@ func (t *cutOver) lookAtOldSide(x *moveRehearsal) (isReplaced bool) {
 		err = n.Refresh()
 		switch role := cmp.Or(n.Info["role"], roles[queue[0]]); {
 		case role == "master" && err == nil && t.isStaleCopy(n):
-			t.plan.doubt("%s of the old side is a primary, but has less than the fleet and no clients: stop it", n)
+			t.doubtStaleCopy(n)
 		case role == "master":
 			isReplaced = true
 			t.stopForPrimary(n)
@@ -91,6 +91,16 @@ func (t *cutOver) isStaleCopy(n *remote.Node) bool {
 	}
 	v, err := t.visitors(n)
 	return err == nil && len(v.Sentinels)+len(v.Clients) == 0
+}
+
+// doubtStaleCopy says what is known of n. A server that has loaded its AOF counts its offset from 0, whatever it holds.
+func (t *cutOver) doubtStaleCopy(n *remote.Node) {
+	if t.bytesLacking(n) > 0 {
+		t.plan.doubt("%s of the old side is a primary, but has less than the fleet and no clients: stop it", n)
+		return
+	}
+	t.plan.doubt("%s of the old side is a primary without clients, whose data cannot be compared with the fleet's. If "+
+		"it has succeeded the old server and then restarted, it has newer writes. Otherwise stop it", n)
 }
 
 // stopForPrimary stops the plan at a primary that may have succeeded the old server.
