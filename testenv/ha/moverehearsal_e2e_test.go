@@ -9,7 +9,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"valkey/testenv"
 	"valkey/testenv/ha"
@@ -78,7 +77,6 @@ func TestAnOldSideThatCannotFollowRefusesReads(t *testing.T) {
 
 func TestCutOverWithoutTheOldServerPassesAStaleCopy(t *testing.T) {
 	t.Parallel()
-	const helloPeriod = 2 * time.Second
 	op, old := newMovingFleet(t, testenv.Valkey)
 	stale := startOldReplica(op, testenv.Valkey, old)
 	reader := stale.Client(t)
@@ -97,7 +95,6 @@ func TestCutOverWithoutTheOldServerPassesAStaleCopy(t *testing.T) {
 	}
 	comesTo(1, "It lacks", "--dry-run")
 
-	time.Sleep(helloPeriod) // A hello would advance its offset like a write.
 	reader.Do("CLIENT", "KILL", "USER", "default", "SKIPME", "no")
 	comesTo(0, "has less than the fleet", "--yes")
 	says(t, op.namedPrimary(), "kept", "GET", "later")
