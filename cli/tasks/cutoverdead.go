@@ -7,9 +7,11 @@ import (
 	"maps"
 	"net"
 	"slices"
+	"strings"
 	"time"
 
 	"valkey/cli/remote"
+	"valkey/cli/sentinels"
 )
 
 func (t *cutOver) planWithoutOld() {
@@ -82,7 +84,7 @@ func (t *cutOver) lookAtOldSide(x *moveRehearsal) (isReplaced bool) {
 }
 
 // isStaleCopy reports whether the primary n shows no sign of having succeeded the old server: it is behind the fleet,
-// has no writes of its own as far as it remembers, and nobody uses or watches it.
+// has no writes of its own as far as it remembers, and no application or old sentinel is there.
 func (t *cutOver) isStaleCopy(n *remote.Node) bool {
 	offset, promotedAt := n.Info.Int("master_repl_offset"), n.Info.Int("second_repl_offset")
 	isFollowed := slices.ContainsFunc(t.own, func(o *remote.Node) bool { return upstreamOf(o) == n.Target.Address() })
@@ -90,7 +92,14 @@ func (t *cutOver) isStaleCopy(n *remote.Node) bool {
 		return false
 	}
 	v, err := t.visitors(n)
-	return err == nil && len(v.Sentinels)+len(v.Clients) == 0
+	return err == nil && len(v.Sentinels)+len(v.Those(usesData)) == 0
+}
+
+// usesData reports whether a line of CLIENT LIST may be an application's. Monitoring agents are on every server, and a
+// sentinel's new connection has no name until it has logged in.
+func usesData(c sentinels.Row) bool {
+	command, _, _ := strings.Cut(c["cmd"], "|")
+	return !slices.Contains([]string{"NULL", "auth", "ping", "info", "role", "config", "slowlog", "latency"}, command)
 }
 
 // doubtStaleCopy says what is known of n. A server that has loaded its AOF counts its offset from 0, whatever it holds.

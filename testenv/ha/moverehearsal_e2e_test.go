@@ -84,19 +84,14 @@ func TestCutOverWithoutTheOldServerPassesAStaleCopy(t *testing.T) {
 	op.ask(old, "SET", "later", "kept")
 	says(t, op.Servers[1], "kept", "GET", "later")
 	op.check(op.Kill(syscall.SIGTERM, old))
-	// The sentinels need a moment to see both changes, and a brief connection of theirs counts as a client.
-	comesTo := func(exitCode int, text, flag string) {
-		testenv.Eventually(t, testenv.Patience, "the task says: "+text, func() bool {
-			c := op.command("cut-over", "--dead", flag)
-			out, _ := c.CombinedOutput()
-			t.Log(string(out))
-			return c.ProcessState.ExitCode() == exitCode && strings.Contains(string(out), text)
-		})
+	for _, s := range op.Sentinels {
+		op.awaitReply(s, "s_down", "SENTINEL", "MASTER", ha.Name)
 	}
-	comesTo(1, "It lacks", "--dry-run")
+	reader.Do("GET", "later")
+	op.fails("It lacks", "cut-over", "--dead", "--yes")
 
-	reader.Do("CLIENT", "KILL", "USER", "default", "SKIPME", "no")
-	comesTo(0, "has less than the fleet", "--yes")
+	reader.Do("INFO")
+	op.prints("has less than the fleet", "cut-over", "--dead", "--yes")
 	says(t, op.namedPrimary(), "kept", "GET", "later")
 }
 
