@@ -225,6 +225,7 @@ type Server struct {
 	MinReplicasToWrite            int64
 	MinReplicasMaxLag             int64 // seconds
 	MinSyncReplicas               int64
+	SyncServeAlone                bool
 	ReplicateAcl                  bool
 	ImportMode                    bool
 

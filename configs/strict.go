@@ -2,13 +2,29 @@ package configs
 
 import "errors"
 
-var errStrictFlush = errors.New("min-sync-replicas cannot be used with repl-diskless-load flush-before-load: a " +
-	"replica must keep its data until a whole copy has arrived")
+var (
+	errStrictFlush = errors.New("min-sync-replicas cannot be used with repl-diskless-load flush-before-load: a " +
+		"replica must keep its data until a whole copy has arrived")
+	errAloneInShard = errors.New("sync-serve-alone cannot be used with cluster-enabled yes: a slot move relies on two " +
+		"copies of each shard's slot map")
+	errAloneWithMore = errors.New("sync-serve-alone cannot be used with min-sync-replicas above 1, which asks for " +
+		"three or more copies of each write")
+	errAloneWithoutAOF = errors.New("sync-serve-alone needs appendonly yes: a server that runs alone has each write " +
+		"only on its own disk")
+)
 
 // CheckStrict returns an error if strict mode is on together with a directive that conflicts with it.
 func (s *Server) CheckStrict() error {
-	if s.MinSyncReplicas > 0 && s.ReplDisklessLoad == DisklessLoadFlush {
+	switch {
+	case s.MinSyncReplicas > 0 && s.ReplDisklessLoad == DisklessLoadFlush:
 		return errStrictFlush
+	case !s.SyncServeAlone:
+	case s.ClusterEnabled:
+		return errAloneInShard
+	case s.MinSyncReplicas > 1:
+		return errAloneWithMore
+	case s.MinSyncReplicas == 1 && !s.Appendonly:
+		return errAloneWithoutAOF
 	}
 	return nil
 }

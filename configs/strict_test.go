@@ -11,6 +11,12 @@ func TestStrictModeExcludesOtherDirectives(t *testing.T) {
 		"min-sync-replicas 0\ncluster-enabled yes":                  nil,
 		"min-sync-replicas 1\ncluster-enabled yes":                  nil,
 		"min-sync-replicas 1\nrepl-diskless-load flush-before-load": errStrictFlush,
+
+		"sync-serve-alone yes\nmin-sync-replicas 1\nappendonly yes": nil,
+		"sync-serve-alone yes\nmin-sync-replicas 0":                 nil,
+		"sync-serve-alone yes\nmin-sync-replicas 1":                 errAloneWithoutAOF,
+		"sync-serve-alone yes\nmin-sync-replicas 2\nappendonly yes": errAloneWithMore,
+		"sync-serve-alone yes\ncluster-enabled yes":                 errAloneInShard,
 	} {
 		c, err := loadText(t, lines+"\n")
 		if err == nil {

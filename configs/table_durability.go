@@ -153,6 +153,9 @@ func replicationTopic() topic {
 		{Name: "min-sync-replicas", Flags: Own, kind: number{0, 0, syncset.MembersMax - 1, plain},
 			Doc: "Replicas that must hold a write before it is acknowledged. Above 0 this is strict mode, in which " +
 				"no acknowledged write is lost; it needs this project's sentinels, and the same value on every server."},
+		{Name: "sync-serve-alone", Flags: Own, kind: yesno{},
+			Doc: "In strict mode, let the sentinels shrink the in-sync set to one server, which then fsyncs each write " +
+				"before its reply. It is for a fleet of two servers and three sentinels. Set it on both servers."},
 		{Name: "replicate-acl", Flags: Own, kind: yesno{},
 			Doc: "Keep the users of replicas those of their primary, and save every change of them to the aclfile, or " +
 				"else to this file. Set it on every server."},

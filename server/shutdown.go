@@ -59,7 +59,7 @@ func (h host) CancelShutdown() bool {
 func (s *Server) ending() core.Ending {
 	return core.Ending{
 		Signalled: s.shutdown.signal.Load() != 0,
-		Lagging:   s.primary.Lagging() || s.sendsClientsAway() || s.movesSlots(),
+		Lagging:   s.primary.Lagging() || s.strict.AwaitsDisk() || s.sendsClientsAway() || s.movesSlots(),
 		Scripting: s.engine.Busy(), Loading: s.storage.Partial(), Paused: s.engine.Switches.CronPaused,
 	}
 }

@@ -13,7 +13,7 @@ var compared = [...]string{
 	"maxmemory", "maxmemory-policy", "maxmemory-clients", "appendonly", "appendfsync", "save",
 	"stop-writes-on-bgsave-error", "min-replicas-to-write", "min-replicas-max-lag", "min-sync-replicas",
 	"notify-keyspace-events", "maxclients", "timeout", "proto-max-bulk-len", "client-query-buffer-limit",
-	"client-output-buffer-limit", "busy-reply-threshold",
+	"client-output-buffer-limit", "busy-reply-threshold", "sync-serve-alone",
 }
 
 // Directives returns the names of the directives that should match across a failover.

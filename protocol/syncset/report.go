@@ -98,6 +98,9 @@ type Report struct {
 	// TakesAdvice says that the server's release is new enough to understand [Order.Advice].
 	TakesAdvice bool
 
+	// ServesAlone is sync-serve-alone: the server would lead an in-sync set without replicas.
+	ServesAlone bool
+
 	// Delays holds the recent acknowledgement delay of each of Last.Replicas, in whole milliseconds, while State is
 	// Leading. It is empty until all are measured, and in reports from older releases.
 	Delays []time.Duration
@@ -170,6 +173,9 @@ func (r Report) String() string {
 	if r.Detached {
 		text += " detached=true"
 	}
+	if r.ServesAlone {
+		text += " alone=true"
+	}
 	// A replica outside the in-sync set chooses its own run id, so drop any that would make the report unparsable.
 	if slow := slices.DeleteFunc(slices.Clone(r.Slow), isNoToken); len(slow) > 0 {
 		text += " slow=" + strings.Join(slow, ",")
@@ -193,6 +199,7 @@ func ParseReport(text string) (Report, error) {
 		Damaged: f["damaged"] == "true", Stopped: f["stopped"] == "true", Yields: f["yields"] == "true",
 		TakesHints: f["hints"] == "true", TakesChoice: f["choice"] == "true", Pristine: f["pristine"] == "true",
 		TakesSilence: f["silence"] == "true", TakesAdvice: f["advice"] == "true", Detached: f["detached"] == "true",
+		ServesAlone: f["alone"] == "true",
 	}
 	var errs [14]error
 	r.Min, errs[0] = strconv.Atoi(f["min"])

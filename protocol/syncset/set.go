@@ -118,6 +118,12 @@ func (s Set) Primary() Member {
 // Replicas are the members other than the primary.
 func (s Set) Replicas() []Member { return s.Members[min(1, len(s.Members)):] }
 
+// IsOfOne reports whether the set has a primary and no replica, which only sync-serve-alone allows.
+func (s Set) IsOfOne() bool { return len(s.Members) == 1 }
+
+// IsOnly reports whether the set's only member has the given data id.
+func (s Set) IsOnly(dataID string) bool { return s.IsOfOne() && s.Members[0].Data == dataID }
+
 // Index returns the index in Members of the process with the run id run, or -1.
 func (s Set) Index(run string) int {
 	return slices.IndexFunc(s.Members, func(m Member) bool { return m.Run == run })

@@ -103,6 +103,9 @@ var errShardLog = errors.New("a shard of a strict cluster needs the append-only 
 
 // setAppendonly applies CONFIG SET appendonly.
 func (a *appender) setAppendonly(on bool) error {
+	if err := a.config.CheckStrict(); err != nil {
+		return err
+	}
 	switch {
 	case on && !a.schedule.Log.On:
 		if err := aof.Probe(a.fs, a.logFolder(), a.config.Appendfilename); err != nil {
@@ -307,7 +310,7 @@ func (a *appender) position() aof.Position {
 		ID: h.DataID(), Offset: h.Offset(), DB: max(h.DB(), 0), Source: aof.Source(h.Source()), Set: h.RecordText(),
 		Ancestry: h.AncestryText(),
 	}
-	if a.KeepsAll() {
+	if a.keepsID(h.Holder().Data) {
 		p.Data = h.Holder().Data
 	}
 	return p
@@ -365,6 +368,14 @@ func (a *appender) HurryLog() { a.aof.Hurry() }
 func (a *appender) InsistOnSync() {
 	a.markLog()
 	a.aof.Insist()
+}
+
+// SyncStream is like InsistOnSync, but asks for no fsync if the disk has every write already.
+func (a *appender) SyncStream() {
+	a.markLog()
+	if a.Durable() < a.history.Offset() {
+		a.aof.Insist()
+	}
 }
 
 // RewriteLog implements BGREWRITEAOF. Inside a transaction it only schedules the rewrite.

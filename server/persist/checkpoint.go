@@ -117,10 +117,10 @@ func (r *replay) distrust(noted aof.Position) (distrusted bool) {
 // and the ancestry (under which groups' sets the data was written).
 func (r *replay) restoreRecord(p aof.Position) {
 	h := r.history
-	if p.Data != "" && r.KeepsAll() {
+	h.RestoreRecord(p.Set, p.Ancestry)
+	if p.Data != "" && r.keepsID(p.Data) {
 		h.SetHolder(repl.Holder{Run: h.Holder().Run, Data: p.Data})
 	}
-	h.RestoreRecord(p.Set, p.Ancestry)
 }
 
 // dropTail moves the bytes after the last position note out of the AOF. Their commands have already run, so it then

@@ -105,3 +105,9 @@ func (s *server) KeepsAll() bool {
 	c := s.config
 	return s.strict() && c.Appendonly && c.Appendfsync == configs.FsyncAlways && !c.NoAppendfsyncOnRewrite
 }
+
+// keepsID reports whether the AOF holds every write that was acknowledged under the given data id, so that the id may
+// outlast a crash. That is also so while the server is the only member of its in-sync set.
+func (s *server) keepsID(dataID string) bool {
+	return s.KeepsAll() || s.strict() && s.config.Appendonly && s.history.Record().IsOnly(dataID)
+}

@@ -1,9 +1,14 @@
 package strict
 
-import "valkey/server/strict/core"
+import (
+	"valkey/protocol/outlook"
+	"valkey/protocol/syncset"
+	"valkey/server/strict/core"
+)
 
 // Under appendfsync always, a primary treats its own disk as one more member: the stream leaves while the AOF is being
-// fsynced, and the barrier holds each reply until both the replicas and that disk have its writes.
+// fsynced, and the barrier holds each reply until both the replicas and that disk have its writes. In a set of
+// one, that disk is the only member, whatever appendfsync says.
 
 // commit tells the barrier how far the stream is committed.
 func (m *Mode) commit() {
@@ -39,4 +44,52 @@ func (m *Mode) GuardsDisk() bool {
 	hasUntracked := m.barrier.TakeUntracked()
 	onDisk, counts := m.onDisk()
 	return counts && m.barrier.Committed() <= onDisk && !hasUntracked
+}
+
+// sendSynced lets the record of a new in-sync set go to the replicas once the AOF has fsynced it. Unless the server
+// insists, the record also goes once it could not survive a power cut anyway. No timer is needed, since each completed
+// fsync triggers a batch.
+func (m *Mode) sendSynced() {
+	durable := m.Storage.Durable()
+	insists := m.insists && m.Config.Appendonly && m.rules.State() == syncset.Leading
+	awaitsDisk := insists || m.Storage.KeepsAll() && durable >= 0
+	if pending := awaitsDisk && durable < m.unsynced; !pending || m.following() {
+		m.unsynced = 0
+		m.history.Withhold(false)
+	}
+}
+
+// canSync reports whether an fsync can be expected to succeed.
+func (m *Mode) canSync() bool {
+	return m.Storage.Durable() >= 0 && m.Engine.Illness() != outlook.AOFFails
+}
+
+// readDisk tells a server that runs alone how far its disk has the stream.
+func (m *Mode) readDisk() {
+	if m.rules.IsAlone() {
+		m.rules.Synced(m.Storage.Durable())
+	}
+}
+
+// requestSync asks for the fsync that replies or a withheld record wait for, and that appendfsync may put off.
+func (m *Mode) requestSync() {
+	if m.rules.IsAlone() || m.insists && m.unsynced > 0 {
+		m.Storage.SyncStream()
+		m.readDisk() // What only the stream gets, such as a published message, needs no fsync.
+		m.commit()
+	}
+}
+
+// AwaitsDisk reports whether replies wait for the disk of a server that runs alone. A shutdown waits for them, as it
+// would for a replica.
+func (m *Mode) AwaitsDisk() bool { return m.rules.IsAlone() && m.barrier.Holding() > 0 && m.canSync() }
+
+// hasLostOnlyDisk reports whether a server that runs alone has been unable to write its AOF for as long as it would
+// wait for a lease.
+func (m *Mode) hasLostOnlyDisk() bool {
+	if !m.rules.IsAlone() {
+		return false
+	}
+	illness, lasts := m.Illness()
+	return illness == outlook.AOFFails && lasts >= core.Patience
 }

@@ -13,6 +13,7 @@ const (
 	errFewReplicas = resp.Error("NOSYNCREPLICAS Too few replicas that have min-sync-replicas set follow this server")
 	errSmallSet    = resp.Error("NOSYNCREPLICAS The set of this server has fewer replicas than min-sync-replicas")
 	errNoLease     = resp.Error("NOSYNCREPLICAS A replica in the set of this server does not answer")
+	errNoDisk      = resp.Error("NOSYNCREPLICAS The disk of this server has not stored its in-sync set")
 )
 
 // errShardDown returns the form that a refusal takes in a strict cluster.

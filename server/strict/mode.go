@@ -95,6 +95,8 @@ type Mode struct {
 	// unsynced is the end offset of an in-sync set's record that is withheld from the replicas until the AOF has fsynced
 	// it, or 0.
 	unsynced int64
+	// insists is set if that record stays withheld even while the disk cannot take it.
+	insists bool
 }
 
 // Open initializes a zero Mode.
@@ -115,7 +117,7 @@ func (m *Mode) Open(o Options) error {
 		}
 	}
 	engine.Register[replication.Beats](o.Engine, m)
-	o.Config.OnChange(m.reconfigure, "min-sync-replicas", "repl-diskless-load")
+	o.Config.OnChange(m.reconfigure, "min-sync-replicas", "sync-serve-alone", "repl-diskless-load")
 	return m.configure()
 }
 
@@ -137,6 +139,7 @@ func (m *Mode) configure() error {
 		return errNoClock
 	}
 	m.rules.SetMin(n)
+	m.rules.SetServesAlone(m.Config.SyncServeAlone)
 	m.beats.exchange(m.rules, sinceBoot())
 	if m.on && n == 0 {
 		m.barrier.Disable()
@@ -180,6 +183,7 @@ func (m *Mode) Begin() {
 	case m.on:
 		m.now = sinceBoot()
 		m.rules.Turn(m.sent(), m.now)
+		m.readDisk()
 		m.beats.exchange(m.rules, m.now)
 		m.judge()
 		m.commit()
@@ -239,8 +243,10 @@ func (m *Mode) tell(a barrier.Access) {
 func (m *Mode) obstacle() (why error, lasting bool) {
 	state, needed := m.rules.State(), int(m.Config.MinSyncReplicas)
 	switch {
-	case state == syncset.Leading && len(m.history.Record().Replicas()) < needed:
+	case state == syncset.Leading && len(m.history.Record().Replicas()) < m.rules.ReplicasNeeded():
 		return errSmallSet, false
+	case m.rules.IsAlone(), m.insists && m.unsynced > 0:
+		return errNoDisk, false
 	case state == syncset.Leading:
 		return errNoLease, false
 	case !m.asked:
@@ -284,10 +290,11 @@ func (m *Mode) Step(nowMs clock.Instant, handingOver bool) (nextMs clock.Instant
 	if m.rules.State() == syncset.Leading {
 		wait = m.probe(handingOver)
 	}
+	m.requestSync()
 	if m.verdict == core.Wait && m.rules.Leased(m.now) {
 		wait = min(wait, renewalPoll)
 	}
-	if m.verdict == core.Refuse {
+	if m.verdict == core.Refuse || m.hasLostOnlyDisk() {
 		m.barrier.GiveUp()
 	}
 	m.keepUncommitted()
@@ -332,32 +339,27 @@ func (m *Mode) lead() (wait time.Duration) {
 	if !ok || wait > 0 {
 		return wait
 	}
-	if m.rules.State() != syncset.Leading && m.Storage.KeepsAll() && m.Storage.Durable() < 0 {
+	insists := m.Config.Appendonly && m.rules.SyncsRecord(m.data())
+	withholds := insists || m.Storage.KeepsAll()
+	if m.rules.State() != syncset.Leading && withholds && m.Storage.Durable() < 0 {
 		return 0 // The AOF has no base file yet, so a restart would load older files that lack the in-sync set's record.
 	}
-	if m.Storage.KeepsAll() {
+	if insists && m.rules.IsAlone() && !m.canSync() {
+		return 0 // The record could not leave, so the new set would serve not even reads.
+	}
+	if withholds {
 		m.history.Withhold(true)
 	}
 	m.record(x)
 	m.recorded()
 	m.retainer.follow(m.now)
-	if m.Storage.KeepsAll() {
-		m.unsynced = m.history.Offset()
+	if withholds {
+		m.unsynced, m.insists = m.history.Offset(), insists
 	}
 	m.rules.Lead(m.history.Offset(), m.now)
 	m.Log.Info().Str("set", x.Number.String()).Str("members", members(x)).Msg("Strict mode leads a new set")
 	m.judge()
 	return 0
-}
-
-// sendSynced lets the record of a new in-sync set go to the replicas once the AOF has fsynced it, or once it could not
-// survive a power cut anyway. No timer is needed, since each completed fsync triggers a batch.
-func (m *Mode) sendSynced() {
-	durable := m.Storage.Durable()
-	if pending := m.Storage.KeepsAll() && 0 <= durable && durable < m.unsynced; !pending || m.following() {
-		m.unsynced = 0
-		m.history.Withhold(false)
-	}
 }
 
 // record appends a description of the in-sync set x to the replication stream, and creates the backlog if there is

@@ -131,6 +131,9 @@ func strict(name string, value func(*reading, *engine.StrictStatus) any) field {
 
 var strictFields = []field{
 	strict("min_sync_replicas", func(r *reading, _ *engine.StrictStatus) any { return r.Config.MinSyncReplicas }),
+	strict("sync_serve_alone", func(r *reading, _ *engine.StrictStatus) any {
+		return report.Unless(!r.Config.SyncServeAlone, true)
+	}),
 	strict("sync_state", func(_ *reading, s *engine.StrictStatus) any { return s.State }),
 	strict("sync_set", func(_ *reading, s *engine.StrictStatus) any { return s.Set }),
 	strict("sync_members", func(_ *reading, s *engine.StrictStatus) any { return s.Members }),

@@ -87,9 +87,11 @@ type Identity struct{ Run, Data string }
 type Server struct {
 	id Identity
 	// min is min-sync-replicas; 0 means asynchronous mode.
-	min       int
-	following bool
-	pledge    syncset.Number
+	min int
+	// servesAlone is sync-serve-alone; see alone.go.
+	servesAlone bool
+	following   bool
+	pledge      syncset.Number
 	// bound is when the last lease that this server has granted to a primary ends. The server must not serve as the
 	// primary before then.
 	bound time.Duration
@@ -109,6 +111,7 @@ type Server struct {
 	health         health
 	// turnedAt is when the last batch began.
 	turnedAt time.Duration
+	stalled  ownStall
 
 	// latest is the highest claim under which this process has led a set or acknowledged one.
 	latest syncset.Number
@@ -120,7 +123,10 @@ type Server struct {
 
 // New returns the Server of a process that has just started, as a primary without an in-sync set.
 func New(id Identity, minReplicas int) *Server {
-	return &Server{id: id, min: minReplicas, bound: never, lapsed: never, health: newHealth()}
+	return &Server{
+		id: id, min: minReplicas, bound: never, lapsed: never, health: newHealth(),
+		stalled: ownStall{endedAt: never},
+	}
 }
 
 // Identity returns the ids by which in-sync sets name this process.
@@ -322,6 +328,7 @@ func (s *Server) Report(d Data, now time.Duration) syncset.Report {
 		Leased: s.Leased(now), HasAncestry: true, Ancestry: d.Ancestry, Stake: s.stake(d), Damaged: d.Damaged,
 		Noted: d.Noted, Unprotected: d.unprotected(), Stopped: s.stopped, Yields: true, TakesHints: true,
 		TakesChoice: true, TakesSilence: true, TakesAdvice: true, Pristine: d.Pristine || d.unwritten(),
+		ServesAlone: s.servesAlone,
 	}
 	if s.next != nil {
 		r.Next = s.next.Number

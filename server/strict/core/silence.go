@@ -32,6 +32,9 @@ func (s *Server) Turn(sent int64, now time.Duration) {
 	if s.term == nil {
 		return
 	}
+	if s.isStall(gap, now) {
+		s.stalled = ownStall{length: gap, endedAt: now, sent: sent}
+	}
 	s.health.standstill.turn(s.ackedByEnough(), sent, passed)
 	for _, g := range s.gauges {
 		if g.debt.Acked < sent {
@@ -71,6 +74,9 @@ func (s *Server) tolerance(now time.Duration) time.Duration {
 // silent returns the run ids of the silent members. One whose grant still runs is not silent: a distant replica is
 // asked for longer leases, and so more rarely.
 func (s *Server) silent(now time.Duration) (runs []string) {
+	if s.hasJustWoken(now) {
+		return nil
+	}
 	limit := min(s.tolerance(now), syncset.Lease)
 	for _, r := range s.term.replicas {
 		if r.hungUp || now-max(r.heard, r.since) > limit && now >= r.until {
@@ -84,7 +90,8 @@ func (s *Server) silent(now time.Duration) (runs []string) {
 func (s *Server) slow(now time.Duration) []string {
 	runs := s.gauges.slow()
 	for _, r := range s.term.replicas {
-		if r.acked < r.chases && r.trails > s.tolerance(now) && !slices.Contains(runs, r.run) {
+		trails := r.acked < r.chases && r.trails > s.tolerance(now)
+		if (trails || s.owesTooLong(&r, now)) && !slices.Contains(runs, r.run) {
 			runs = append(runs, r.run)
 		}
 	}

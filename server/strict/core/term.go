@@ -27,6 +27,8 @@ type term struct {
 	replicas  []replica
 	// probes are the PINGs added to the stream during the last syncset.Lease, oldest first.
 	probes []probe
+	// synced is the offset that the primary's own disk has. It is 0 until that is past the set's record.
+	synced int64
 }
 
 // replica is what the primary knows of one in-sync replica.
@@ -96,8 +98,8 @@ func (s *Server) member(run string) *replica {
 	return nil
 }
 
-// complete reports whether the server is the primary of an in-sync set with at least min-sync-replicas replicas.
-func (s *Server) complete() bool { return s.term != nil && len(s.term.replicas) >= s.min }
+// complete reports whether the server is the primary of an in-sync set with enough replicas.
+func (s *Server) complete() bool { return s.term != nil && len(s.term.replicas) >= s.ReplicasNeeded() }
 
 // NextProbe returns the time until the next probe, a PING in the stream that renews the lease, is due. The server must
 // be the primary of an in-sync set.
@@ -168,10 +170,14 @@ func (s *Server) HungUp(run string) {
 
 // Committed returns the offset up to which every in-sync replica has the stream. It is 0 unless the server is the
 // primary of an in-sync set with enough replicas, all of which have the stream record that announces the set. A reply
-// may be sent once all the writes that it depends on lie before this offset.
+// may be sent once all the writes that it depends on lie before this offset. In a set of one, the primary's own disk
+// takes the place of the replicas.
 func (s *Server) Committed() int64 {
 	if !s.complete() {
 		return 0
+	}
+	if s.IsAlone() {
+		return s.term.synced
 	}
 	least := int64(math.MaxInt64)
 	for _, r := range s.term.replicas {
