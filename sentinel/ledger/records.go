@@ -197,8 +197,12 @@ type Lineage struct {
 // LevelMax is the newest level (version of the record format) that this release reads. Level 1 has the records up to
 // Lineage. Level 2 adds Upgrade and Synced, the failover kind Forced, and the fields Primary.Synced and
 // Primary.Deposed. Level 3 adds Claim, Issue, Release, Pause and Resume, Intent.Target, and the fields of Primary that
-// these set.
-const LevelMax = 3
+// these set. Level 4 adds no record: it allows an Issue whose set has one member.
+const LevelMax = 4
+
+// LevelAlone is the level that an in-sync set of one server needs. A sentinel of a lower level could read such a set,
+// but would promote a stale server if the lone one lost its data. Only sync-serve-alone raises a group to it.
+const LevelAlone = 4
 
 // LevelStrict is the level of the record format that strict mode needs. A group without strict servers stays below it,
 // so that its sentinels can go back to a release that does not read it.

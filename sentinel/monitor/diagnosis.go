@@ -124,8 +124,16 @@ func (d *diagnosis) mistakes() (list []warning.Warning) {
 	if w := d.owner.Divergence(); w.Found() {
 		list = append(list, w)
 	}
+	if w := d.owner.Alone(); w.Found() {
+		list = append(list, w)
+	}
 	if w := cmp.Or(d.owner.Unready(), d.owner.Slow()); w.Found() {
 		list = append(list, w)
+	}
+	if f.AgreedLevel < ledger.LevelAlone && d.owner.WantsAlone() {
+		if w := d.registration.registry.unsupported("sync-serve-alone", ledger.LevelAlone); w.Found() {
+			list = append(list, w)
+		}
 	}
 	if w := d.slowPrimary(); w.Found() {
 		list = append(list, w)

@@ -228,4 +228,7 @@ func (w *watch) addSet(r *record) {
 	}
 	r.text("sync-members", strings.Join(members, ","))
 	r.text("sync-lease", lease)
+	if o.MayServeAlone() {
+		r.text("sync-serve-alone", "yes")
+	}
 }

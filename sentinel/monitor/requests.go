@@ -113,7 +113,8 @@ func (r request) startFailover(ev StartFailover, rehearsed bool) {
 	}
 	choice := r.chooser.Choose(0, ev.Force).Only(ev.Target)
 	obstacle := r.owner.Obstacle().Kind
-	choosesData := len(r.owner.Diverged()) > 0 || obstacle == warning.SyncDamaged || obstacle == warning.SyncUnfit
+	choosesData := len(r.owner.Diverged()) > 0 || obstacle == warning.SyncDamaged || obstacle == warning.SyncUnfit ||
+		obstacle == warning.SyncLoneLost
 	rehearse := func() {
 		r.rehearsal.Await(failover.RequestRehearsalMax, func() { r.then(func() { r.startFailover(ev, true) })(nil) })
 	}

@@ -110,6 +110,9 @@ func (w *watch) run() {
 	if f.AgreedLevel < ledger.LevelStrict && w.owner.Active {
 		w.registration.registry.upgradeTo(ledger.LevelStrict)
 	}
+	if f.AgreedLevel < ledger.LevelAlone && w.owner.WantsAlone() {
+		w.registration.registry.upgradeTo(ledger.LevelAlone)
+	}
 	if f.AgreedLevel < ledger.LevelControl && f.Config.Budget.Failovers != 0 {
 		w.registration.registry.upgradeTo(ledger.LevelControl)
 	}

@@ -136,6 +136,11 @@ var (
 	SyncNoSpare = declare(blocks, "sync-no-spare", "without this primary nothing would be served: strict mode needs "+
 		"<n> other servers, and <m> can be in sync", "start another, with min-sync-replicas set and a replica-priority "+
 		"above 0")
+	SyncAlone = declare(warns, "sync-alone", "<server> serves alone, so new writes are on one disk",
+		"start the other server, or replace its machine; it joins by itself once it has caught up")
+	SyncLoneLost = declare(blocks, "sync-lone-lost", "<servers> may have served alone, and cannot show that its data is "+
+		"whole", "restore its files, if they exist; SENTINEL FAILOVER ... FORCE continues with the newest data that is "+
+		"left, and may lose writes")
 	SyncSlow = declare(warns, "sync-slow", "the acknowledgements of <servers> take over <n> ms",
 		"check its CPU, disk and network; while it is in the in-sync set, every write waits for it")
 	SlowPrimary = declare(warns, "primary-disk-slow", "every write waits for the primary's fsync, which takes over <n> "+
@@ -374,7 +379,7 @@ func Kinds() []*Kind {
 		Paused, BudgetSpent, UnfitTarget, OlderMembers,
 		SyncWaits, SyncTooFew, SyncStalled, SyncUnserved, SyncUnfit, SyncOlderSentinel, SyncDiverged, SyncDoubt,
 		SyncDamaged, SyncNoSpare, SyncSlow, SlowPrimary, SlowPrimaryLeaves, PriorityRestored, FailoverWaits, NoLiveness,
-		SyncCopy, SyncOtherGroup, SyncListens, PrimaryIll, SyncDiskless,
+		SyncCopy, SyncOtherGroup, SyncListens, PrimaryIll, SyncDiskless, SyncAlone, SyncLoneLost,
 		ShardUnserved, ShardUnprotected, SlotsUnowned, SlotsContested, SlotsUnsettled, SlotsSuperseded,
 		ShardMisconfigured, BusGap, ShardUnwatched, OtherShard,
 		SetAside, CannotSetAside, ArchiveTrouble, MovingIn, OldServerWrites, OldSentinels, MoveRehearsal,

@@ -44,15 +44,17 @@ func (v *Situation) Canvass(force bool, leader *Server) (c ledger.Canvass, obsta
 	}
 	clean := len(base.Members) > 0 && len(r.missing) == 0 && len(r.forgetful) == 0 && leader == nil
 	needed := v.withThoseAhead(r.holders, c.Incumbent)
-	if !clean || force || tooFew(needed).Found() {
+	if !clean || force || tooFew(needed).Found() && !v.resumesAlone(needed) {
 		needed = v.answering()
 	}
 	if !clean && len(r.missing) == 0 || force {
 		v.callOthers(&r, base)
 	}
-	switch {
+	switch lost := v.loneLosers(base); {
 	case len(r.missing) > 0 && !force:
 		return c, warning.SyncWaits.With(listed(r.missing))
+	case len(lost) > 0 && !force:
+		return c, warning.SyncLoneLost.With(listed(lost))
 	case force:
 		c.Doubt = v.forceDoubt(&r, leader)
 	case v.mustEndChoice() && (base.Primary().Run == v.Primary.Report.Run || len(base.Members) == 0):
@@ -138,7 +140,7 @@ func (v *Situation) call(r *roll, x syncset.Set) {
 // expired.
 func (v *Situation) mayPassOver(r *roll) bool {
 	returning := slices.ContainsFunc(r.named, func(s *Server) bool { return s != nil && s.Loading })
-	if !v.issuedNewest() || !v.Settled || returning || len(r.forgetful) > 0 {
+	if !v.issuedNewest() || !v.Settled || returning || len(r.forgetful) > 0 || v.WantsAlone() {
 		return false
 	}
 	away := len(distinct(r.missing))
@@ -291,7 +293,7 @@ func (v *Situation) Open() (x syncset.Set, ok bool) {
 // can be no set. The candidates, among, are the servers that accept the claim. c.Incumbent is preferred, and then the
 // server with the newest data.
 func (v *Situation) elect(c *ledger.Canvass, among []*Server) (*Server, warning.Warning) {
-	if w := tooFew(among); w.Found() {
+	if w := tooFew(among); w.Found() && (c.Forced || !v.resumesAlone(among)) {
 		return nil, w
 	}
 	if c.Forced {

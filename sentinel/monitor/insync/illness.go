@@ -28,10 +28,9 @@ func (v *Situation) BetterOff(illness outlook.Illness) []*Server {
 	if v.Primary.stores(illness) && illness.StopsWrites() {
 		followers++
 	}
-	if followers < v.Primary.Report.Min {
-		return nil
-	}
-	return slices.DeleteFunc(able, func(s *Server) bool { return !v.Electable(s) || !s.isBetterOffThan(illness) })
+	return slices.DeleteFunc(able, func(s *Server) bool {
+		return followers < v.replicasNeeded(s, v.Primary.Report.Min) || !v.Electable(s) || !s.isBetterOffThan(illness)
+	})
 }
 
 // stores reports whether s could be an in-sync replica with the given illness.
@@ -58,7 +57,7 @@ func (v *Situation) Diskless() (addresses []string) {
 			addresses = append(addresses, v.process(run).Addr.String())
 		}
 	}
-	if len(addresses) == 0 || len(sound)-len(addresses) >= v.Primary.Report.Min {
+	if len(addresses) == 0 || len(sound)-len(addresses) >= v.needed() {
 		return nil
 	}
 	return addresses

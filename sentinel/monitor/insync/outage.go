@@ -82,13 +82,14 @@ func (v *Situation) cannotCommit() bool {
 
 // lacksMembers reports whether the primary leads the latest in-sync set, and fewer than min-sync-replicas of its
 // replicas are promotable and fit to stay in that set.
-func (v *Situation) lacksMembers() bool { return v.Leads() && len(v.sound()) < v.Primary.Report.Min }
+func (v *Situation) lacksMembers() bool { return v.Leads() && len(v.sound()) < v.needed() }
 
 // othersCouldServe reports whether an in-sync set could be formed without the primary. A server in a full sync does not
 // count: the primary evidently reaches it, and will serve again once the sync ends. One that is refused memory could
 // follow no other primary either. Nor does the role return to a server that has just stepped aside.
 func (v *Situation) othersCouldServe() bool {
 	ready := slices.DeleteFunc(v.spares(), func(s *Server) bool { return s.Copying || s.Illness == outlook.NoMemory })
-	mayLead := func(s *Server) bool { return v.Electable(s) && s.Report.Run != v.Unfit.Run }
-	return len(ready) > v.Primary.Report.Min && slices.ContainsFunc(ready, mayLead)
+	return slices.ContainsFunc(ready, func(s *Server) bool {
+		return len(ready) > v.replicasNeeded(s, v.Primary.Report.Min) && v.Electable(s) && s.Report.Run != v.Unfit.Run
+	})
 }

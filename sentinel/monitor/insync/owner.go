@@ -109,6 +109,7 @@ func (o *Owner) Update() {
 		return
 	}
 	o.Group = o.groupID()
+	o.AllowsAlone = f.AgreedLevel >= ledger.LevelAlone
 	o.list()
 	o.watchMembers()
 	o.watchLease()

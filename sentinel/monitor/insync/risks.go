@@ -15,7 +15,7 @@ func (o *Owner) MembersNeeded(leader *observe.Server) int {
 	if s == nil || o.Primary == nil || !o.Promised() {
 		return 0
 	}
-	return max(s.Report.Min, o.Primary.Report.Min)
+	return o.replicasNeeded(s, max(s.Report.Min, o.Primary.Report.Min))
 }
 
 // Admits reports whether an in-sync set would take server once that is in sync, whichever server is the primary. It

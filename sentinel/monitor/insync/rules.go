@@ -91,6 +91,7 @@ func (s *Server) member(since syncset.Number) syncset.Member {
 //  1. The primary of the next set is an electable member of the last one ([Situation.Electable]): the same process,
 //     whose data contains the record of the set with which it joined. Every later acknowledgement waited for it.
 //  2. A member is dropped only if min-sync-replicas electable members remain beside the primary ([Situation.Next]).
+//     With sync-serve-alone none need remain, and the rules in alone.go apply too.
 //  3. A group issues sets only under a claim that it made itself. A claim in a ledger inherited from an earlier group
 //     does not count, as that group may still be running. A group claims when it is new, when a server knows a higher
 //     claim, or when it has no member left that it may promote ([Situation.MustClaim]).
@@ -121,6 +122,8 @@ type Situation struct {
 	// Settled is set once no server has started or changed its role for a while. Servers that are still silent by then may
 	// be gone for good, and not merely slow to start.
 	Settled bool
+	// AllowsAlone is set once every member of the group keeps the rules for an in-sync set of one; see alone.go.
+	AllowsAlone bool
 	// Leaving is the ill primary that is being replaced, or zero. Unfit is the same, but lasts until its successor has had
 	// time to serve.
 	Leaving, Unfit IllPrimary
@@ -271,7 +274,7 @@ func (v *Situation) Next() (x syncset.Set, why string) {
 			joining = append(joining, s)
 		}
 	}
-	enough := len(v.sound()) >= p.Report.Min
+	enough := len(v.sound()) >= v.needed()
 	for _, m := range last.Members {
 		if s := v.process(m.Run); s != nil && s.Report.Data == m.Run && m.Data != m.Run {
 			m.Data, reasons = m.Run, append(reasons, m.Address+" has a new data id")
@@ -329,7 +332,7 @@ func (v *Situation) weakness(run string) string {
 // weakness, and at least min-sync-replicas sound members have none.
 func (v *Situation) doesWithout(run string) bool {
 	isWeak := func(run string) bool { return v.weakness(run) != "" }
-	return isWeak(run) && len(slices.DeleteFunc(v.sound(), isWeak)) >= v.Primary.Report.Min
+	return isWeak(run) && len(slices.DeleteFunc(v.sound(), isWeak)) >= v.needed()
 }
 
 // fault returns why m should leave the in-sync set, or "" if it should stay. While the primary leads, its report

@@ -25,7 +25,7 @@ func (o *Owner) Grace() time.Duration {
 	if leader, _ := ledger.AddrOf(o.Agreed.Set.Primary()); successor < 0 || !f.Same(leader, f.Primary.Addr) {
 		return 0
 	}
-	switch needed := others[successor].Report.Min + 1; {
+	switch needed := o.replicasNeeded(others[successor], others[successor].Report.Min) + 1; {
 	case len(others) < needed:
 		return max(f.Config.FailoverTimeout, copyGrace)
 	case len(slices.DeleteFunc(others, func(s *Server) bool { return s.Copying })) < needed:

@@ -1,0 +1,82 @@
+package insync
+
+import (
+	"slices"
+
+	"valkey/protocol/outlook"
+	"valkey/protocol/syncset"
+	"valkey/sentinel/warning"
+)
+
+// With sync-serve-alone, an in-sync set may shrink to its primary. Two such sets need not share a member, so a server's
+// data no longer shows whether it is stale. The group keeps two more rules for such a fleet:
+//
+//  1. A claim passes over no member, since one absent server may have been a whole set ([Situation.mayPassOver]).
+//  2. A server that may have served alone must have kept its data id, or else the group waits for FORCE
+//     ([Situation.loneLosers]).
+
+// WantsAlone reports whether the fleet may have an in-sync set of one, now or in a part of its history that this group
+// has not seen.
+func (v *Situation) WantsAlone() bool {
+	asks := func(s *Server) bool { return s.strict() && s.Report.ServesAlone }
+	return v.Agreed.Set.IsOfOne() || v.Newest().IsOfOne() || v.find(asks) != nil
+}
+
+// MayServeAlone reports whether the group would let the primary go on without a replica.
+func (v *Situation) MayServeAlone() bool { return v.Primary != nil && v.servesAlone(v.Primary) }
+
+func (v *Situation) servesAlone(s *Server) bool {
+	return v.AllowsAlone && s.strict() && s.Report.ServesAlone
+}
+
+// replicasNeeded returns how many in-sync replicas leader needs as the primary, in a fleet whose min-sync-replicas is
+// least. A server whose disk fails could commit nothing alone.
+func (v *Situation) replicasNeeded(leader *Server, least int) int {
+	if v.servesAlone(leader) && leader.Illness != outlook.AOFFails {
+		return 0
+	}
+	return least
+}
+
+// needed returns how many in-sync replicas the primary needs.
+func (v *Situation) needed() int { return v.replicasNeeded(v.Primary, v.Primary.Report.Min) }
+
+// resumesAlone reports whether among is just the member of the newest in-sync set, which may then lead the first set of
+// a claim by itself. Any other claim needs two servers.
+func (v *Situation) resumesAlone(among []*Server) bool {
+	newest := v.Newest()
+	return len(among) == 1 && newest.IsOfOne() && among[0].holds(newest.Primary()) && v.servesAlone(among[0])
+}
+
+// loneLosers returns the addresses of the servers that may have acknowledged writes alone, and have another data id
+// now. base is the newest in-sync set in any server's data.
+func (v *Situation) loneLosers(base syncset.Set) (addresses []string) {
+	if !v.WantsAlone() {
+		return nil
+	}
+	require := func(x syncset.Set, members int) {
+		_, kept := v.heirs(x)
+		for n, m := range x.Members[:min(members, len(x.Members))] {
+			if !kept[n] && !slices.Contains(addresses, m.Address) {
+				addresses = append(addresses, m.Address)
+			}
+		}
+	}
+	// Only the group that issued the set knows that none of its members has gone on alone.
+	if base.IsOfOne() || !v.issuedNewest() {
+		require(base, len(base.Members))
+	}
+	// The set before the agreed one may have been a set of one, and the ledger does not keep it.
+	if v.lacksAgreedSet() {
+		require(v.Agreed.Set, 1)
+	}
+	return addresses
+}
+
+// Alone warns while the in-sync set has one member.
+func (v *Situation) Alone() (none warning.Warning) {
+	if v.Primary == nil || !v.Agreed.Set.IsOfOne() || !v.serves() {
+		return none
+	}
+	return warning.SyncAlone.With(v.Primary.Addr.String())
+}
