@@ -29,6 +29,8 @@ type Options struct {
 	SentinelLines string
 	// Strict gives the servers min-sync-replicas 1.
 	Strict bool
+	// Pair leaves out the third server, and gives the others sync-serve-alone and an AOF. It needs Strict.
+	Pair bool `json:",omitempty"`
 	// HTTP gives every node an http-port, which only our programs support.
 	HTTP bool
 	// Sharded makes the servers nodes of a strict cluster, which have no slot map yet. It needs Strict.
@@ -61,6 +63,16 @@ func (o Options) access(user, password string) string {
 
 func (o Options) size() int { return cmp.Or(o.Size, servers) }
 
+func (o Options) serverCount() int {
+	if o.Pair {
+		return 2
+	}
+	return o.size()
+}
+
+// pairConfig holds the extra directives that let a strict server run alone.
+const pairConfig = "appendonly yes\nsync-serve-alone yes\n"
+
 // ServerConfig returns the directives that make a server part of a fleet, wherever that runs.
 func (o Options) ServerConfig(server, primary *Node) string {
 	text := o.base.Server
@@ -73,6 +85,9 @@ func (o Options) ServerConfig(server, primary *Node) string {
 	}
 	if o.Sharded {
 		text += shardConfig
+	}
+	if o.Pair {
+		text += pairConfig
 	}
 	text += o.Lines
 	if o.Strict {

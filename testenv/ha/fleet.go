@@ -115,7 +115,7 @@ func Create(dir string, o Options) (*Fleet, error) {
 		return nil, err
 	}
 	f := &Fleet{Dir: dir, Options: o}
-	if err := f.addServers(0, ports[:o.size()]); err != nil {
+	if err := f.addServers(0, ports[:o.serverCount()]); err != nil {
 		return nil, err
 	}
 	for i, port := range ports[o.size():] {
@@ -174,7 +174,7 @@ func open(file string) (*Fleet, error) {
 		return nil, fmt.Errorf("ha: %s: %w", file, err)
 	}
 	isCluster := len(f.Sentinels) == 0 && len(f.Servers) > servers
-	if !isCluster && (len(f.Servers) != servers || len(f.Sentinels) != sentinels) {
+	if !isCluster && (len(f.Servers) != f.Options.serverCount() || len(f.Sentinels) != sentinels) {
 		return nil, fmt.Errorf("ha: %s is no fleet's", file)
 	}
 	return f, nil

@@ -170,8 +170,8 @@ func (f *Fleet) content(s *Node) error {
 		return err
 	}
 	m := Record(v)
-	others := strconv.Itoa(f.Options.size() - 1)
-	if m["flags"] != "master" || m["num-slaves"] != others || m["num-other-sentinels"] != others {
+	replicas, others := strconv.Itoa(f.Options.serverCount()-1), strconv.Itoa(f.Options.size()-1)
+	if m["flags"] != "master" || m["num-slaves"] != replicas || m["num-other-sentinels"] != others {
 		return fmt.Errorf("primary %s, %s replicas, %s other sentinels",
 			m["flags"], m["num-slaves"], m["num-other-sentinels"])
 	}
