@@ -211,12 +211,12 @@ fuzz: ## every fuzz target, FUZZTIME each (runs, as 20000x, or a time)
 	@tools/fuzz '$(FUZZTIME)' '$(PART)'
 
 SIMULATE    := go test -vet=off -tags $(TAGS),invariants -count=1 -timeout 0
-SIMULATIONS := sim-fleets sim-operated sim-kept sim-front sim-raft sim-cluster
+SIMULATIONS := sim-fleets sim-operated sim-kept sim-pair sim-front sim-raft sim-cluster
 # $(call fleets,N) simulates fleets for one in N of the seeds, since some kinds take several times as long.
 fleets = $(SIMULATE) ./testenv/sim -run TestSeeds -v -seeds $$((($(SEEDS) + $(1) - 1) / $(1))) -seed $(SEED) -faults '$(FAULTS)'
 
 .PHONY: sim $(SIMULATIONS)
-sim: ## sentinels, front ports and clusters in virtual time: SEEDS of each from SEED on, fewer with an operator or kept sessions (FAULTS=a,b: mostly these)
+sim: ## sentinels, front ports and clusters in virtual time: SEEDS of each from SEED on, fewer with an operator, kept sessions or a pair (FAULTS=a,b: mostly these)
 	@# Each simulation uses one core.
 	@$(MAKE) --no-print-directory --keep-going --output-sync -j $$(nproc) $(SIMULATIONS)
 sim-fleets:
@@ -225,6 +225,8 @@ sim-operated:
 	$(call fleets,8) -operated
 sim-kept:
 	$(call fleets,16) -kept
+sim-pair:
+	$(call fleets,8) -pair
 sim-front:
 	$(SIMULATE) ./testenv/frontsim -run TestSeeds -v -seeds $(SEEDS) -seed $(SEED)
 sim-raft:

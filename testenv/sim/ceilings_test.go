@@ -21,7 +21,7 @@ const (
 
 func chosenMix() mix {
 	switch {
-	case *named != "", *only != "", *deny != "", *allStrict, *operated && *allKept:
+	case *named != "", *only != "", *deny != "", *allStrict, *allPairs, *operated && *allKept:
 		return customMix
 	case *operated:
 		return operatedMix

@@ -80,7 +80,7 @@ func (f *Fleet) damageFile(t target) {
 
 // acceptDamage makes the operator use FAILOVER FORCE if CKQUORUM reports damaged data. CKQUORUM may report that only if
 // no good copy is left. A copy that has missed the group's last in-sync set is not good, as it may lack writes that a
-// damaged file has.
+// damaged file has. Neither is one that has crashed under appendfsync everysec.
 func (f *Fleet) acceptDamage() {
 	n := f.leader()
 	if f.Shape.MinSync == 0 || n == nil || f.Now-f.tidied < forkNoticed {
@@ -91,7 +91,8 @@ func (f *Fleet) acceptDamage() {
 	}
 	last := n.book.Primary(name(0)).Sync.Set.Number
 	good := func(s *server) bool {
-		return s.last != nil && n.watches(name(0), s.addr()) && !last.Above(s.last.set.Number)
+		mayLackTail := s.syncsLate && s.forgotAt >= f.check.promises.writtenAt
+		return s.last != nil && !mayLackTail && n.watches(name(0), s.addr()) && !last.Above(s.last.set.Number)
 	}
 	f.check.failUnless(writesResume, damageAccepted.when(!slices.ContainsFunc(f.Servers, good)),
 		"a damaged file stops the fleet")
@@ -105,10 +106,11 @@ func (s *server) void() {
 	s.history.Renew()
 	s.data, s.changes = data{origin: hex(s.w)}, s.changes+1
 	s.changedAt, s.sizes = s.w.Now, [2]uint64{}
+	s.forgotAt = s.w.Now
 	s.strict.rules.Rename(strict.Identity{Run: hex(s.w), Data: hex(s.w)})
 	s.check.promises.restarted(s, false)
 	s.check.f.kept.replaced(s)
-	s.sync()
+	s.fsync()
 }
 
 // failLoad makes a load fail on the target server, if it is a connected replica.

@@ -187,7 +187,7 @@ func (s *server) shutDown(then func()) {
 		if s.up && s.strict == process {
 			s.w.Logf("%s stops in good order", s.addr())
 			if !s.frozen {
-				s.sync()
+				s.fsync()
 				s.saved = s.snapshot()
 				if mark, ok := s.strict.rules.Stop(s.holdings()); ok {
 					s.disk.mark = &mark

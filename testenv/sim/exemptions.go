@@ -53,6 +53,7 @@ const (
 	placeLost      exemption = "place-lost"
 	falseWitness   exemption = "false-witness"
 	noRoom         exemption = "no-room"
+	loneLost       exemption = "lone-lost"
 
 	noReceipts      exemption = "no-receipts"
 	pointLacking    exemption = "point-lacking"
@@ -69,6 +70,7 @@ var exemptions = []exemption{
 	reusedAddress, splitAtBoot, splitByStock, untrustedVotes, replicaCycle, primaryUnknown, voidedByForce, notInSync,
 	forked, historyChosen, lossUnseen, allDestroyed, damageAccepted, memberReplaced, strictOff, regrouped, noSooner,
 	placeLost, falseWitness, noReceipts, pointLacking, lineBroken, pastLimit, receiptsExpired, twoCrashes, noRoom,
+	loneLost,
 }
 
 // failUnless fails the run with a violation of r, unless e is an exemption that is not denied. In that case it records

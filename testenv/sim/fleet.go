@@ -62,6 +62,8 @@ type Shape struct {
 	Stock int
 	// MinSync is the servers' min-sync-replicas; above 0 they are in strict mode.
 	MinSync int
+	// Pair gives the strict servers sync-serve-alone and an append-only file: see pair.go. It needs a MinSync of 1.
+	Pair bool
 	// Operated means that a simulated operator works on this strict fleet: see operator.go.
 	Operated bool
 	// Kept adds front ports to this strict fleet, whose client sessions must survive failovers: see sessions.go. It
@@ -200,6 +202,9 @@ func (f *Fleet) newServer(of, host string) *server {
 	}
 	if f.Shape.MinSync > 0 && host != otherHost {
 		x.aware, x.disk.minSync = true, f.Shape.MinSync
+		if f.Shape.Pair {
+			x.logs, x.syncsLate = true, !x.logs
+		}
 	}
 	x.start(withNone)
 	f.Net.endpoints[x.addr()] = x

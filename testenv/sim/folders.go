@@ -22,6 +22,8 @@ func (s *server) copyFolder() *folder {
 	switch {
 	case s.lent || s.last == nil:
 		return nil
+	case s.syncsLate && !s.strict.keepsID:
+		return &folder{file: s.strict.file}
 	case s.logs:
 		return &folder{file: s.strict.file, dataID: s.strict.rules.Identity().Data}
 	}

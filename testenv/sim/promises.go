@@ -195,7 +195,8 @@ func (p *promises) restarted(s *server, hidesLoss bool) {
 		if n := slices.Index(e.keepers, s); n >= 0 && !kept[e] {
 			e.keepers, e.losses = slices.Delete(e.keepers, n, n+1), e.losses+1
 			e.restored = e.restored || hidesLoss
-			e.excused = e.excused || len(e.keepers) == 0 && e.losses > p.leastMin
+			unseenAlone := p.check.f.Shape.Pair && e.restored
+			e.excused = e.excused || len(e.keepers) == 0 && (e.losses > p.leastMin || unseenAlone)
 		}
 	}
 	s.hold(s.last)

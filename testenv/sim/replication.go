@@ -78,6 +78,7 @@ func (s *server) replicate() {
 		return
 	}
 	s.notePresence()
+	s.syncEverySecond()
 	s.save()
 	if s.copying == nil && s.w.Now%time.Second < moment {
 		s.feed(primary.Second{})

@@ -99,6 +99,8 @@ type server struct {
 	reused bool
 	// logs means that the server has an append-only file.
 	logs bool
+	// syncsLate means that a strict server's append-only file has appendfsync everysec instead of always.
+	syncsLate bool
 	// unused means that no client reaches the server while it is a strict primary.
 	unused bool
 	// aware means that the server acts like ours rather than a stock one; in particular, it refuses a sentinel's role
@@ -114,6 +116,8 @@ type server struct {
 	// strict is the process's strict mode state, or nil if minSync has always been 0.
 	strict *strictProcess
 	disk   disk
+	// forgotAt is when the server last restarted without all its files and its data id, or lost its data.
+	forgotAt time.Duration
 	// folder is what a restart withFolder loads.
 	folder *folder
 	// logEnd is the end of the append-only file as a power cut has torn it, or nil if the file is intact.

@@ -81,7 +81,7 @@ func (f *Fleet) ableServers(sentinels []*node) (able []*server) {
 		return slices.ContainsFunc(able, func(o *server) bool { return !f.Net.both(s.addr(), o.addr()) })
 	}
 	inSync := func(s *server) bool { return f.check.inSync(sentinels[0], s) }
-	if len(able) <= f.Shape.MinSync || slices.ContainsFunc(able, cutOff) || !slices.ContainsFunc(able, inSync) {
+	if len(able) <= f.replicasNeeded() || slices.ContainsFunc(able, cutOff) || !slices.ContainsFunc(able, inSync) {
 		return nil
 	}
 	return able

@@ -71,7 +71,7 @@ func (h *host) hasEnded() bool { return !h.s.up || h.s.strict != h.process }
 
 // committed is the offset up to which replies may leave.
 func (h *host) committed() int64 {
-	if h.s.logs {
+	if h.s.logs && !h.s.syncsLate {
 		return min(h.process.rules.Committed(), h.process.file.at.Offset)
 	}
 	return h.process.rules.Committed()

@@ -27,6 +27,7 @@ var (
 	allStrict = flag.Bool("sync-mode", false, "all fleets are strict; else one in five, or none with -only or -faults")
 	operated  = flag.Bool("operated", false, "all fleets are strict and have an operator; else one strict fleet in four")
 	allKept   = flag.Bool("kept", false, "all fleets are strict and have kept sessions; else none")
+	allPairs  = flag.Bool("pair", false, "all fleets are strict and have sync-serve-alone; else none")
 )
 
 // shapeOf derives a fleet's shape from its seed. If the quorum is a minority, half of the fleets set bootstrap-expect
@@ -66,7 +67,7 @@ func shapeWith(seed uint64, kept bool) Shape {
 	// Stock sentinels would merge the two fleets.
 	s.Neighbour = !s.Mixed && (w.Chance(8) || slices.Contains(s.Faults, "address-reused"))
 	unchosen := *only == "" && *named == ""
-	isStrict := *allStrict || kept || seed%5 == 0 && unchosen
+	isStrict := *allStrict || *allPairs || kept || seed%5 == 0 && unchosen
 	s.Operated = *operated || isStrict && unchosen && virtual.NewWorld(seed<<32).Chance(4) ||
 		slices.ContainsFunc(s.Faults, isStep)
 	if s.Operated {
@@ -86,6 +87,9 @@ func shapeWith(seed uint64, kept bool) Shape {
 		}
 	}
 	s.Kept, s.Neighbour = kept, s.Neighbour && !kept
+	if *allPairs {
+		s = asPair(s)
+	}
 	return withControl(s)
 }
 

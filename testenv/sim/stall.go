@@ -95,7 +95,7 @@ func (f *Fleet) awaitsReturn(n *node, primary *server) bool {
 	ready := slices.DeleteFunc(slices.Clone(f.Servers), func(s *server) bool {
 		return n.steadySince(s) > f.Now || s.priority == 0 || !f.check.inSync(n, s)
 	})
-	return len(ready) <= f.Shape.MinSync
+	return len(ready) <= f.replicasNeeded()
 }
 
 // unpromotable returns the exemption that applies if our sentinels must not promote any of stock Sentinel's candidates.

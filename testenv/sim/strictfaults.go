@@ -229,12 +229,12 @@ func (f *Fleet) lastFault() {
 		fallthrough
 	case 3:
 		var off *server
-		if primary.logs && f.Chance(2) {
+		if primary.logs && !f.Shape.Pair && f.Chance(2) {
 			off = f.Servers[f.Rand.IntN(len(f.Servers))]
 		}
 		f.cutAllPower(off)
 		f.writesFlow("a power cut", regroup)
-		if !primary.logs {
+		if !primary.logs || primary.syncsLate {
 			return
 		}
 	case 6:

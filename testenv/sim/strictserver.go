@@ -95,6 +95,8 @@ type strictProcess struct {
 	lastWrite strict.LastWrite
 	// syncsAt is the earliest time at which a primary's next background fsync ends.
 	syncsAt time.Duration
+	// syncedAt is when the last fsync ended.
+	syncedAt time.Duration
 	// reported is the offset in the last report to a sentinel.
 	reported int64
 
@@ -161,9 +163,11 @@ func (s *server) startStrict(how restart) {
 	id := strict.Identity{Run: s.runID, Data: s.runID}
 	if s.strict != nil && how == withAll && s.strict.keepsID && s.minSync > 0 {
 		id.Data = s.strict.rules.Identity().Data
+	} else if how != withAll || s.disk.mark == nil {
+		s.forgotAt = s.w.Now
 	}
 	hidesLoss := how == withFolder && s.logs
-	if hidesLoss {
+	if hidesLoss && s.folder.dataID != "" {
 		id.Data = s.folder.dataID
 	}
 	stillDamaged := how == withAll && s.strict != nil && s.strict.damaged && s.last == nil
@@ -180,6 +184,7 @@ func (s *server) startStrict(how restart) {
 		damaged: how == withDamage && s.size > 0 || stillDamaged, noted: noted,
 		older: s.check.f.Shape.OlderServers && s.w.Chance(3),
 	}
+	s.strict.rules.SetServesAlone(s.check.f.Shape.Pair)
 	s.strict.presence = strict.Started(s.endedAt)
 	if mark := s.disk.mark; mark != nil && how != withNone {
 		s.strict.rules.Resume(*mark, s.last.place())
@@ -191,20 +196,34 @@ func (s *server) startStrict(how restart) {
 	if s.primary != "" && s.minSync > 0 {
 		s.strict.naming.Start(s.clock())
 	}
-	s.sync()
+	s.fsync()
 	s.check.promises.restarted(s, hidesLoss)
 }
 
 // sync simulates the fsync of appendfsync always. It is called before the server sends a new in-sync set, an
 // acknowledgement or a reply. A serving primary's writes, however, may reach its replicas and its reports before that.
-func (s *server) sync() { s.strict.file, s.strict.keepsID = s.snapshot(), s.logs && s.minSync > 0 }
+func (s *server) sync() {
+	if !s.syncsLate {
+		s.fsync()
+	}
+}
+
+// fsync puts all the data on disk, with the data id if the file has every write that was acknowledged under that id.
+func (s *server) fsync() {
+	p := s.strict
+	isComplete := !s.syncsLate || s.last.place().Last.IsOnly(p.rules.Identity().Data)
+	p.file, p.keepsID, p.syncedAt = s.snapshot(), s.logs && s.minSync > 0 && isComplete, s.w.Now
+}
 
 // syncInBackground may end a primary's fsync, which takes several ticks during faults, and slowSync on a slow disk.
 func (s *server) syncInBackground() {
+	if s.syncsLate && !s.strict.rules.IsAlone() {
+		return
+	}
 	if slow := s.check.promises.storm && !s.w.Chance(4); !s.logs || slow || s.w.Now < s.strict.syncsAt {
 		return
 	}
-	s.sync()
+	s.fsync()
 	if s.w.Now < s.slowDiskTill {
 		s.strict.syncsAt = s.w.Now + slowSync
 	}
@@ -343,10 +362,13 @@ func (s *server) lead() {
 	p := s.strict
 	if x, wait, ok := p.rules.Due(s.clock()); ok && wait == 0 {
 		s.w.Logf("%s leads %s after %s", s.addr(), x.Number, s.last.place().Position())
+		insists := p.rules.SyncsRecord(s.last.place())
 		p.record = s.emitRecord(x)
 		p.rules.Recorded(x)
 		p.rules.Lead(p.record.end, s.clock())
-		s.sync()
+		if insists || !s.syncsLate {
+			s.fsync()
+		}
 	}
 }
 
@@ -356,6 +378,7 @@ func (s *server) serveStrictly(writable bool) {
 	s.syncInBackground()
 	p.rules.Turn(s.last.place().Offset, s.clock())
 	s.lead()
+	p.rules.Synced(p.file.at.Offset)
 	nextProbe := p.rules.NextProbe
 	if s.failover.State() == primary.WaitingForSync {
 		nextProbe = p.rules.NextProbeInHandOver
@@ -390,7 +413,7 @@ func (s *server) serveStrictly(writable bool) {
 func (s *server) release() {
 	p := s.strict
 	committed := p.rules.Committed()
-	if s.logs {
+	if s.logs && !s.syncsLate {
 		committed = min(committed, p.file.at.Offset)
 	}
 	p.held = slices.DeleteFunc(p.held, func(r heldReply) bool {

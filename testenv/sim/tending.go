@@ -276,6 +276,7 @@ func (f *Fleet) tend(led time.Duration) {
 	if !f.Shape.Operated { // With Shape.Operated, leadBack does both if CKQUORUM asks.
 		f.chooseHistory()
 		f.acceptDamage()
+		f.acceptLoneLoss()
 	}
 	f.recallMember()
 	switch {

@@ -1,8 +1,6 @@
 package insync
 
 import (
-	"slices"
-
 	"valkey/protocol/outlook"
 	"valkey/protocol/syncset"
 	"valkey/sentinel/warning"
@@ -48,16 +46,18 @@ func (v *Situation) resumesAlone(among []*Server) bool {
 	return len(among) == 1 && newest.IsOfOne() && among[0].holds(newest.Primary()) && v.servesAlone(among[0])
 }
 
-// loneLosers returns the addresses of the servers that may have acknowledged writes alone, and have another data id
-// now. base is the newest in-sync set in any server's data.
+// loneLosers returns the addresses of the servers that may have acknowledged writes alone, and cannot show that they
+// still have them. base is the newest in-sync set in any server's data.
 func (v *Situation) loneLosers(base syncset.Set) (addresses []string) {
 	if !v.WantsAlone() {
 		return nil
 	}
 	require := func(x syncset.Set, members int) {
-		_, kept := v.heirs(x)
+		heirs, kept := v.heirs(x)
 		for n, m := range x.Members[:min(members, len(x.Members))] {
-			if !kept[n] && !slices.Contains(addresses, m.Address) {
+			// A copy of a folder has the original's data id. At another address, only the set's record tells them apart.
+			isIntact := kept[n] && (heirs[n] == v.at(m) || !x.Number.Above(heirs[n].Report.Last.Number))
+			if !isIntact {
 				addresses = append(addresses, m.Address)
 			}
 		}

@@ -1,0 +1,182 @@
+package sim
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"valkey/sentinel/ledger"
+)
+
+// asPair gives a strict fleet sync-serve-alone. One in five keeps a third server, as on its way from three copies to
+// two.
+func asPair(s Shape) Shape {
+	s.Pair, s.MinSync, s.Replicas = true, 1, 1
+	if s.Seed%5 == 0 {
+		s.Replicas = 2
+	}
+	s.OlderServers, s.Neighbour = false, false
+	return s
+}
+
+// The seeds of scenarios whose servers have appendfsync always, and everysec.
+const syncsAlways, syncsEverySecond = 1, 2
+
+// duo returns a settled fleet of two servers, of which a is the primary.
+func duo(t *testing.T, seed uint64) (f *Fleet, a, b *server) {
+	t.Helper()
+	f = aloneAllowed(t, seed, 1)
+	return f, f.Servers[0], f.Servers[1]
+}
+
+func aloneAllowed(t *testing.T, seed uint64, replicas int) *Fleet {
+	t.Helper()
+	f := begin(t, Shape{
+		Seed: seed, Sentinels: 3, Primaries: 1, Replicas: replicas, Quorum: 2, DownAfter: time.Second,
+		RecoverWithin: 1500 * time.Millisecond, Timeout: 10 * time.Second, MinSync: 1, Pair: true,
+	})
+	f.Run(15 * time.Second)
+	f.mustSettle(t)
+	f.tidied = time.Hour // The simulated operator must not use FORCE.
+	return f
+}
+
+// mustServeAlone waits until s has acknowledged writes as the only member of its set.
+func (f *Fleet) mustServeAlone(t *testing.T, s *server) {
+	t.Helper()
+	since := f.Now
+	alone := f.Until(15*time.Second, func() bool {
+		p := &f.check.promises
+		return s.up && s.strict.rules.IsAlone() && p.writer == s && p.writtenAt > max(since, s.strict.recordAt)
+	})
+	f.must(t, alone, s.addr()+" does not serve alone")
+}
+
+// mustWait checks that nothing is acknowledged for half a minute, and that CKQUORUM then fails with the given code.
+func (f *Fleet) mustWait(t *testing.T, code string) {
+	t.Helper()
+	since := f.Now
+	f.Run(30 * time.Second)
+	f.must(t, f.check.promises.writtenAt <= since, "a write is acknowledged")
+	text, ok := f.Nodes[0].checkQuorum()
+	f.must(t, !ok && strings.Contains(text, "["+code+"]"), "CKQUORUM says: "+text)
+}
+
+func TestPairOutlastsEitherServer(t *testing.T) {
+	for _, seed := range []uint64{syncsAlways, syncsEverySecond} {
+		f, a, b := duo(t, seed)
+		for _, lost := range []*server{b, a, b} {
+			survivor := map[*server]*server{a: b, b: a}[lost]
+			lost.kill()
+			f.mustServeAlone(t, survivor)
+			f.Run(2 * time.Second)
+			text, ok := f.Nodes[0].checkQuorum()
+			f.must(t, ok && strings.Contains(text, "[sync-alone]"), "alone, CKQUORUM says: "+text)
+			lost.start(withAll)
+			f.must(t, f.Until(time.Minute, f.allInSync), lost.addr()+" does not rejoin")
+			f.Run(5 * time.Second)
+		}
+		text, ok := f.Nodes[0].checkQuorum()
+		f.must(t, ok && strings.TrimSpace(text) == "", "paired, CKQUORUM says: "+text)
+	}
+}
+
+func TestLoneServerLosesNothingInAPowerCut(t *testing.T) {
+	f, a, b := duo(t, syncsEverySecond)
+	b.kill()
+	f.check.promises.storm = true // Its fsyncs take several ticks.
+	for range 10 {
+		f.mustServeAlone(t, a)
+		f.check.promises.storm = false
+		a.kill()
+		a.start(withAll)
+		f.mustServeAlone(t, a)
+		f.check.promises.storm = true
+	}
+	f.must(t, f.check.promises.doubtedAt == 0, "HISTORY says that writes may be lost")
+}
+
+// TestFormerLoneServerDoesNotResume cuts a server's power just after its replica has rejoined. The replica goes on
+// alone, and then fails together with the sentinels' logs. Only the first server's disk can now show that it is stale.
+func TestFormerLoneServerDoesNotResume(t *testing.T) {
+	f, a, b := duo(t, syncsEverySecond)
+	b.kill()
+	f.mustServeAlone(t, a)
+	b.start(withAll)
+	f.must(t, f.Until(time.Minute, func() bool { return b.last.place().Last.Index(b.run()) >= 0 }), "no rejoining")
+	a.kill()
+	f.mustServeAlone(t, b)
+	b.kill()
+	f.reform()
+	for _, n := range f.Nodes {
+		n.kill()
+		n.saved.Primaries[0].Addr = hostPort(a.addr())
+		f.revive(n)
+	}
+	f.check.address(name(0), hostPort(a.addr()), 0)
+	a.start(withAll)
+	f.mustWait(t, "sync-waits")
+}
+
+// TestClaimPassesOverNoServerThatMayBeAlone is a power cut after which one of three stays off. Without
+// sync-serve-alone the other two would resume.
+func TestClaimPassesOverNoServerThatMayBeAlone(t *testing.T) {
+	f := aloneAllowed(t, syncsAlways, 2)
+	off := f.Servers[2]
+	f.cutAllPower(off)
+	f.mustWait(t, "sync-waits")
+	off.start(withAll)
+	f.mustServe(t)
+}
+
+func TestStaleServerWaitsForTheLoneOne(t *testing.T) {
+	f, a, b := duo(t, syncsEverySecond)
+	b.kill()
+	f.mustServeAlone(t, a)
+	a.kill()
+	b.start(withAll)
+	f.mustWait(t, "sync-waits")
+	a.start(withAll)
+	f.mustServe(t)
+}
+
+func TestStaleServerNeedsForceIfTheLoneOneIsEmpty(t *testing.T) {
+	for _, losesLogs := range []bool{false, true} {
+		f, a, b := duo(t, syncsAlways)
+		b.kill()
+		f.mustServeAlone(t, a)
+		a.kill()
+		if losesLogs {
+			f.reform()
+		}
+		a.start(withNone)
+		b.start(withAll)
+		f.mustWait(t, "sync-lone-lost")
+		f.Nodes[0].force(ledger.Addr{})
+		f.mustServe(t)
+		f.must(t, f.primary() == b, "FORCE has chosen the empty server")
+	}
+}
+
+// TestOriginalDoesNotPassForItsCopy moves a dead lone server's files to the other machine, which goes on with them. The
+// original has the same data id, but is stale.
+func TestOriginalDoesNotPassForItsCopy(t *testing.T) {
+	f, a, b := duo(t, syncsEverySecond)
+	b.kill()
+	f.mustServeAlone(t, a)
+	a.kill()
+	f.restore(b, a.copyFolder(), time.Second)
+	f.mustServeAlone(t, b)
+	b.kill()
+	a.start(withAll)
+	f.mustWait(t, "sync-lone-lost")
+	b.start(withAll)
+	f.mustServe(t)
+}
+
+func TestBusyReplicaHoldsNoWrites(t *testing.T) {
+	f, _, b := duo(t, syncsEverySecond)
+	f.occupy(b, 10*time.Second)
+	f.writesFlow("the replica became busy", f.Shape.RecoverWithin)
+	f.must(t, b.isBusy(), "the replica is no longer busy")
+}
