@@ -139,8 +139,8 @@ var (
 	SyncAlone = declare(warns, "sync-alone", "<server> serves alone, so new writes are on one disk",
 		"start the other server, or replace its machine; it joins by itself once it has caught up")
 	SyncLoneLost = declare(blocks, "sync-lone-lost", "<servers> may have served alone, and cannot show that its data is "+
-		"whole", "restore its files, if they exist; SENTINEL FAILOVER ... FORCE continues with the newest data that is "+
-		"left, and may lose writes")
+		"whole", "start it with its own files at that address, if they exist; SENTINEL FAILOVER ... FORCE continues with "+
+		"the newest data that is left, and may lose writes")
 	SyncSlow = declare(warns, "sync-slow", "the acknowledgements of <servers> take over <n> ms",
 		"check its CPU, disk and network; while it is in the in-sync set, every write waits for it")
 	SlowPrimary = declare(warns, "primary-disk-slow", "every write waits for the primary's fsync, which takes over <n> "+

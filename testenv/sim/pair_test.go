@@ -158,19 +158,17 @@ func TestStaleServerNeedsForceIfTheLoneOneIsEmpty(t *testing.T) {
 	}
 }
 
-// TestOriginalDoesNotPassForItsCopy moves a dead lone server's files to the other machine, which goes on with them. The
-// original has the same data id, but is stale.
-func TestOriginalDoesNotPassForItsCopy(t *testing.T) {
+// TestCopyDoesNotPassForTheLoneServer seeds the other machine from the folder of a server that goes on writing, and
+// then fails.
+func TestCopyDoesNotPassForTheLoneServer(t *testing.T) {
 	f, a, b := duo(t, syncsEverySecond)
 	b.kill()
 	f.mustServeAlone(t, a)
+	f.restore(b, a.copyFolder(), 2*time.Second)
+	f.Run(time.Second)
 	a.kill()
-	f.restore(b, a.copyFolder(), time.Second)
-	f.mustServeAlone(t, b)
-	b.kill()
-	a.start(withAll)
 	f.mustWait(t, "sync-lone-lost")
-	b.start(withAll)
+	a.start(withAll)
 	f.mustServe(t)
 }
 

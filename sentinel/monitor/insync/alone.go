@@ -1,6 +1,8 @@
 package insync
 
 import (
+	"cmp"
+
 	"valkey/protocol/outlook"
 	"valkey/protocol/syncset"
 	"valkey/sentinel/warning"
@@ -52,25 +54,29 @@ func (v *Situation) loneLosers(base syncset.Set) (addresses []string) {
 	if !v.WantsAlone() {
 		return nil
 	}
-	require := func(x syncset.Set, members int) {
-		heirs, kept := v.heirs(x)
-		for n, m := range x.Members[:min(members, len(x.Members))] {
-			// A copy of a folder has the original's data id. At another address, only the set's record tells them apart.
-			isIntact := kept[n] && (heirs[n] == v.at(m) || !x.Number.Above(heirs[n].Report.Last.Number))
-			if !isIntact {
-				addresses = append(addresses, m.Address)
-			}
-		}
-	}
-	// Only the group that issued the set knows that none of its members has gone on alone.
-	if base.IsOfOne() || !v.issuedNewest() {
-		require(base, len(base.Members))
+	if base.IsOfOne() && !v.hasItsPrimary(base) {
+		addresses = append(addresses, base.Primary().Address)
 	}
 	// The set before the agreed one may have been a set of one, and the ledger does not keep it.
-	if v.lacksAgreedSet() {
-		require(v.Agreed.Set, 1)
+	if agreed := v.Agreed.Set; v.Agreed.InForce() && v.lacksAgreedSet() && !v.hasItsPrimary(agreed) {
+		addresses = append(addresses, agreed.Primary().Address)
+	}
+	// Only the group that issued a set knows that none of its members has gone on alone.
+	_, kept := v.heirs(base)
+	for n, m := range base.Members {
+		if !kept[n] && !v.issuedNewest() {
+			addresses = append(addresses, m.Address)
+		}
 	}
 	return addresses
+}
+
+// hasItsPrimary reports whether the primary of x answers, with all its data. After a restart it must have its old
+// address too, since an earlier copy of its folder has the same data id.
+func (v *Situation) hasItsPrimary(x syncset.Set) bool {
+	m := x.Primary()
+	s := cmp.Or(v.process(m.Run), v.at(m))
+	return s != nil && s.holds(m)
 }
 
 // Alone warns while the in-sync set has one member.

@@ -20,6 +20,7 @@
 //     a new primary that lacks the stake of a server that answers.
 //   - A choice is a forced claim for one primary that goes on outside strict mode. It has no sets. It lapses if that
 //     primary is away while the others resume.
+//   - A set of one has only its primary, which then serves alone. It needs sync-serve-alone, and the rules in alone.go.
 //   - A witness is a member that has provably kept its data, and so has every acknowledged write.
 //   - A primary is stranded if it answers the sentinels but cannot commit, typically because its replicas cannot reach
 //     it, while enough other servers could form a set. It then counts as down.
