@@ -37,7 +37,7 @@ const poolSize = 16
 type pool struct {
 	candidates [poolSize]candidate
 	count      int
-	// nextDB rotates through the databases for the random policies.
+	// nextDB rotates through the evictable databases for the random policies.
 	nextDB int
 }
 
@@ -47,8 +47,23 @@ type candidate struct {
 	key   []byte
 }
 
+// SetEvictable limits eviction to the databases with the given numbers; nil allows all. The limit stays with the
+// numbers when [Store.Swap] exchanges their contents. Eviction never looks at another database, so the keys there add
+// nothing to its cost.
+func (s *Store) SetEvictable(numbers []int) {
+	s.pool.count = 0 // The pool may hold keys that are now spared.
+	if numbers == nil {
+		s.evictable = s.dbs
+		return
+	}
+	s.evictable = make([]*DB, len(numbers))
+	for i, n := range numbers {
+		s.evictable[i] = s.DB(n)
+	}
+}
+
 // Victim returns the entry that policy p would evict next, and its database, or false if no key qualifies. samples is
-// how many keys each call samples from every database.
+// how many keys each call samples from every evictable database.
 func (s *Store) Victim(p Policy, samples int) (*DB, Entry, bool) {
 	switch p {
 	case NoEviction:
@@ -58,7 +73,7 @@ func (s *Store) Victim(p Policy, samples int) (*DB, Entry, bool) {
 	}
 	for {
 		found := false
-		for _, db := range s.dbs {
+		for _, db := range s.evictable {
 			if db != nil && db.evictable(p).Shown() > 0 {
 				found = true
 				s.samplePool(db, p, samples)
@@ -81,9 +96,9 @@ func (s *Store) Victim(p Policy, samples int) (*DB, Entry, bool) {
 }
 
 func (s *Store) randomVictim(p Policy) (*DB, Entry, bool) {
-	for range s.dbs {
-		s.pool.nextDB = (s.pool.nextDB + 1) % len(s.dbs)
-		if db := s.dbs[s.pool.nextDB]; db != nil {
+	for range s.evictable {
+		s.pool.nextDB = (s.pool.nextDB + 1) % len(s.evictable)
+		if db := s.evictable[s.pool.nextDB]; db != nil {
 			if r := db.evictable(p).Random(s.random()); r != 0 {
 				return db, Entry{s, r}, true
 			}
@@ -141,7 +156,10 @@ func (s *Store) EvictableBytes(p Policy) (bytes int) {
 	if p == NoEviction {
 		return 0
 	}
-	for db := range s.Each {
+	for _, db := range s.evictable {
+		if db == nil {
+			continue
+		}
 		switch n := db.evictable(p).Shown(); n {
 		case 0:
 		case db.Len():

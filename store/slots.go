@@ -1,6 +1,8 @@
 package store
 
 import (
+	"slices"
+
 	"valkey/internal/slot"
 	"valkey/store/mem"
 )
@@ -24,9 +26,25 @@ func (s *Store) SlotBytes(slots *slot.Set) (bytes int) {
 }
 
 // BytesBySlot is SlotBytes for each slot.
-func (s *Store) BytesBySlot() []int {
+func (s *Store) BytesBySlot() []int { return bytesBySlot(s.dbs) }
+
+// SparedBytesBySlot is BytesBySlot for the databases that [Store.SetEvictable] has left out.
+func (s *Store) SparedBytesBySlot() []int {
+	spared := slices.Clone(s.dbs)
+	for _, db := range s.evictable {
+		if db != nil {
+			spared[db.id] = nil
+		}
+	}
+	return bytesBySlot(spared)
+}
+
+func bytesBySlot(dbs []*DB) []int {
 	all := make([]int, slot.Count)
-	for db := range s.Each {
+	for _, db := range dbs {
+		if db == nil {
+			continue
+		}
 		for n, bytes := range db.slots.each {
 			all[n] += bytes
 		}

@@ -50,7 +50,9 @@ type Store struct {
 
 	// dbs holds the live databases by number. Each is nil until first used.
 	dbs []*DB
-	rng uint64
+	// evictable holds the databases that eviction may take keys from: dbs itself, or those given to SetEvictable.
+	evictable []*DB
+	rng       uint64
 
 	aging Aging
 	// seconds is the current time in the form that entries store for LRU.
@@ -144,6 +146,7 @@ func New(o Options) (*Store, error) {
 		rng:   o.RandomSeed,
 		aging: Aging{LogFactor: 10, DecayMinutes: 1},
 	}
+	s.evictable = s.dbs
 	s.env.uncut = newTraits(&s.env, nil)
 	return s, nil
 }
