@@ -357,6 +357,9 @@ func (l *loader) finish() error {
 	if err := l.server.CheckStrict(); err != nil {
 		return &LoadError{Reason: err.Error()}
 	}
+	if err := l.server.CheckEvictable(); err != nil {
+		return &LoadError{Reason: err.Error()}
+	}
 	if l.server.ElectingCluster() && l.server.Replicaof.Host != "" {
 		return &LoadError{Reason: "replicaof directive not allowed in cluster mode"}
 	}

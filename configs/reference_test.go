@@ -162,6 +162,7 @@ func sentinelChangedBy(d *SentinelDirective) string {
 var valueForms = map[string]string{
 	"addresses":    "addresses",
 	"budget":       "failovers and seconds",
+	"databaseList": "`all`, or database numbers",
 	"epoch":        "0 or more",
 	"events":       "letters of event classes",
 	"folder":       "a path",

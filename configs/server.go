@@ -127,6 +127,7 @@ type Server struct {
 	// Memory.
 	Maxmemory                  uint64 // bytes; 0 is no limit
 	MaxmemoryPolicy            MaxmemoryPolicy
+	EvictableDatabases         DatabaseList
 	MaxmemorySamples           int64
 	MaxmemoryEvictionTenacity  int64
 	MaxmemoryScripts           int64 // bytes; negative: percent of maxmemory

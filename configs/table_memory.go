@@ -34,6 +34,9 @@ func memoryTopic() topic {
 		{Name: "maxmemory-policy", kind: enum[MaxmemoryPolicy]{maxmemoryPolicyNames, PolicyNoEviction},
 			Doc: "Which keys to evict: any key (allkeys) or only those with a TTL (volatile), chosen by recency, " +
 				"frequency, nearest expiry or at random. noeviction refuses writes instead."},
+		{Name: "evictable-databases", Flags: Own | MultiArg, kind: databaseList{},
+			Doc: "Numbers of the databases whose keys maxmemory-policy may evict, or all. When those have nothing " +
+				"left to evict, writes are refused."},
 		{Name: "maxmemory-samples", kind: number{5, 1, 64, plain},
 			Doc: "Number of keys sampled for each eviction; more is more accurate and slower."},
 		{Name: "maxmemory-eviction-tenacity", kind: number{10, 0, 100, plain},

@@ -23,18 +23,6 @@ func mode(clustered bool) string {
 	return "standalone"
 }
 
-// databases returns how many databases the store needs. A strict cluster gets the larger of the two settings, so that a
-// fleet that is converted into one keeps all its databases.
-func databases(c *configs.Config) int {
-	switch {
-	case c.StrictCluster():
-		return int(max(c.Databases, c.ClusterDatabases))
-	case c.ClusterEnabled:
-		return int(c.ClusterDatabases)
-	}
-	return int(c.Databases)
-}
-
 // openCluster sets up the router, the cluster node and the slot mover if cluster-enabled is on, and the shard in a
 // strict cluster.
 func (s *Server) openCluster() error {

@@ -20,6 +20,7 @@ func (s *Server) watchConfig() {
 		"zset-max-listpack-entries", "zset-max-listpack-value", "list-max-listpack-size", "list-compress-depth",
 		"stream-node-max-bytes", "stream-node-max-entries")
 	c.OnChange(func() error { e.Evictor.Start(); return nil }, "maxmemory")
+	c.OnChange(e.Evictor.SetDatabases, "evictable-databases")
 	c.OnChange(s.setMaxclients, "maxclients")
 	c.OnChange(func() error { s.loops.SetReserve(e.Front.Reserve()); return nil },
 		"maxclients-reserved", "priority-subnets")

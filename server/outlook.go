@@ -26,7 +26,7 @@ func (f *forecaster) Outlook() outlook.Outlook {
 		f.memoryBytes, f.readAgainMs = shell.MemoryLimit(), now+memoryLimitMs
 	}
 	o := outlook.Outlook{
-		Expiry: f.s.certificates.Expiry(), Databases: int64(databases(c)), MemoryBytes: int64(f.memoryBytes),
+		Expiry: f.s.certificates.Expiry(), Databases: int64(c.DatabaseCount()), MemoryBytes: int64(f.memoryBytes),
 		Settings:  outlook.SettingsOf(func(name string) string { return c.Get(name)[0].Value }),
 		Rehearses: true, ShowsLife: true, Changes: c.Changes() + f.s.certificates.Loads(), Refusal: f.refusal(),
 		Missed:   f.s.engine.History.Incomplete() && c.ReplicaPriority > 0,

@@ -218,7 +218,7 @@ func (s *Server) openEngine(keepsSlots bool) error {
 		return err
 	}
 	if s.store, err = store.New(store.Options{
-		Databases: databases(c), Slots: keepsSlots, HashSeed: hashSeed(c.HashSeed), RandomSeed: randomSeed(),
+		Databases: c.DatabaseCount(), Slots: keepsSlots, HashSeed: hashSeed(c.HashSeed), RandomSeed: randomSeed(),
 		Kinds: modules.Kinds(), Allowance: shell.DataAllowance,
 	}); err != nil {
 		return err

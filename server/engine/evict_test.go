@@ -182,3 +182,39 @@ func TestNoEvictionDuringALoad(t *testing.T) {
 		t.Errorf("%d of %d keys are left", n, evictKeys)
 	}
 }
+
+// TestEvictionSparesDatabases overflows a cache beside spared keys, and then lets the spared database take all memory.
+func TestEvictionSparesDatabases(t *testing.T) {
+	value := strings.Repeat("v", evictValue)
+	for policy := range configs.PolicyNoEviction {
+		t.Run(policy.String(), func(t *testing.T) {
+			s := fill(t)
+			setPolicy(s, policy)
+			s.Config.EvictableDatabases = configs.DatabaseList{1}
+			if err := s.Engine.Evictor.SetDatabases(); err != nil {
+				t.Fatal(err)
+			}
+			s.Config.Maxmemory = s.Engine.Memory.Used() + evictKeys*evictValue/4
+			s.Do("SELECT", "1")
+			for i := range evictKeys {
+				if reply := s.Do("SET", strconv.Itoa(i), value, "EX", "100000"); reply != "OK" {
+					t.Fatalf("a write to the cache gets %s", reply)
+				}
+			}
+			if s.Engine.Stats.EvictedKeys == 0 || s.Engine.Evictor.Unevictable() >= s.Config.Maxmemory {
+				t.Errorf("%d keys are evicted, %d bytes cannot be", s.Engine.Stats.EvictedKeys, s.Engine.Evictor.Unevictable())
+			}
+			s.Do("SELECT", "0")
+			added, reply := -1, "OK"
+			for ; reply == "OK" && added < evictKeys; added++ {
+				reply = s.Do("SET", "job"+strconv.Itoa(added), value, "EX", "1")
+			}
+			if !strings.HasPrefix(reply, "(error) OOM") || s.Store.DB(1).Len() != 0 {
+				t.Errorf("the last write gets %s, with %d keys in the cache", reply, s.Store.DB(1).Len())
+			}
+			if got := s.Store.DB(0).Len(); got != evictKeys+added {
+				t.Errorf("%d of %d spared keys are left", got, evictKeys+added)
+			}
+		})
+	}
+}

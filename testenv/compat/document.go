@@ -146,6 +146,7 @@ var ownCommands = map[string]string{
 	"setaside|replaced":    "the AOFs that rewrites and restores have replaced",
 	"slotmap":              "the slots of a strict cluster's shard, for `valkey-cli shard` and `rebalance`",
 	"slotmap|adopt":        "makes a strict fleet the only shard of a cluster",
+	"slotmap|spared":       "lists the memory of each slot outside evictable-databases",
 	"slotmap|bytes":        "lists the memory of each slot",
 	"slotmap|claim":        "makes a shard the owner of slots without moving keys",
 	"slotmap|join":         "keeps an empty server from serving until it is part of a shard",

@@ -3,25 +3,35 @@ package tidy
 import (
 	"fmt"
 	"go/ast"
+	"go/types"
 	"reflect"
+	"slices"
 
 	"valkey/configs"
 )
 
 // checkDirectives requires every directive that is not marked inert or pending to be read: some product code outside
-// package configs must name its field.
+// package configs must name its field, or call a method of configs.Server that does.
 func checkDirectives(t *tree) (out []finding) {
 	read := map[string]bool{}
-	for _, f := range t.files {
-		if f.test || f.dir == "configs" || under(f.dir, "testenv") || under(f.dir, "tools") {
-			continue
+	note := func(n ast.Node) bool {
+		if s, ok := n.(*ast.SelectorExpr); ok {
+			read[s.Sel.Name] = true
 		}
-		ast.Inspect(f.ast, func(n ast.Node) bool {
-			if s, ok := n.(*ast.SelectorExpr); ok {
-				read[s.Sel.Name] = true
-			}
-			return true
-		})
+		return true
+	}
+	var methods []*ast.FuncDecl
+	for _, f := range t.files {
+		switch {
+		case f.test || under(f.dir, "testenv") || under(f.dir, "tools"):
+		case f.dir == "configs":
+			methods = append(methods, serverMethods(f.ast)...)
+		default:
+			ast.Inspect(f.ast, note)
+		}
+	}
+	for _, m := range slices.DeleteFunc(methods, func(m *ast.FuncDecl) bool { return !read[m.Name.Name] }) {
+		ast.Inspect(m, note)
 	}
 	for _, d := range configs.Directives() {
 		if d.Inert == "" && d.Pending == "" && !read[d.Field()] {
@@ -37,4 +47,13 @@ func checkDirectives(t *tree) (out []finding) {
 		}
 	}
 	return out
+}
+
+func serverMethods(f *ast.File) (methods []*ast.FuncDecl) {
+	for _, d := range f.Decls {
+		if m, ok := d.(*ast.FuncDecl); ok && m.Recv != nil && types.ExprString(m.Recv.List[0].Type) == "*Server" {
+			methods = append(methods, m)
+		}
+	}
+	return methods
 }

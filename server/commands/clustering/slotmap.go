@@ -20,6 +20,7 @@ var SlotMap = engine.Command{
 	},
 	Sub: []engine.Command{
 		slotMapAdopt, slotMapBytes, slotMapClaim, slotMapCreate, slotMapGet, slotMapHelp, slotMapJoin, slotMapMisfits,
+		slotMapSpared,
 	},
 }
 
@@ -137,18 +138,34 @@ var slotMapBytes = engine.Command{
 		Summary:    "Lists the memory that the keys of each slot take.",
 	},
 	Run: inShard(func(c *engine.Call, _ routing.Shard) error {
-		mark, count := c.Reply.Later(), 0
-		for n, bytes := range c.Server.Store.BytesBySlot() {
-			if bytes > 0 {
-				c.Reply.Array(2)
-				c.Reply.Int(int64(n))
-				c.Reply.Int(int64(bytes))
-				count++
-			}
-		}
-		c.Reply.EndArray(mark, count)
+		replySlotBytes(c, c.Server.Store.BytesBySlot())
 		return nil
 	}),
+}
+
+var slotMapSpared = engine.Command{
+	Spec: command.Spec{
+		Name: "spared", Group: command.GroupCluster, Since: "9.1.0", Arity: 2, Flags: command.Stale, Tips: varies,
+		Complexity: "O(N) for N slots in each database",
+		Summary:    "Lists the memory that the keys of each slot take outside evictable-databases.",
+	},
+	Run: inShard(func(c *engine.Call, _ routing.Shard) error {
+		replySlotBytes(c, c.Server.Store.SparedBytesBySlot())
+		return nil
+	}),
+}
+
+func replySlotBytes(c *engine.Call, bySlot []int) {
+	mark, count := c.Reply.Later(), 0
+	for n, bytes := range bySlot {
+		if bytes > 0 {
+			c.Reply.Array(2)
+			c.Reply.Int(int64(n))
+			c.Reply.Int(int64(bytes))
+			count++
+		}
+	}
+	c.Reply.EndArray(mark, count)
 }
 
 var slotMapMisfits = engine.Command{
@@ -191,6 +208,8 @@ var slotMapHelp = engine.Command{
 			"    Refuse all keys, and begin a shard once the sentinels make this empty server the primary.",
 			"MISFITS",
 			"    Count what clients do that will not work in a cluster.",
+			"SPARED",
+			"    Like BYTES, for the keys outside evictable-databases.",
 		)
 		return nil
 	},

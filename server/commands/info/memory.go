@@ -49,6 +49,7 @@ var memoryFields = []field{
 	{"mem_fragmentation_ratio", func(r *reading) any { return report.Ratio(r.memory.Fragmentation()) }},
 	{"mem_fragmentation_bytes", func(r *reading) any { return int64(r.memory.Resident - r.memory.Used) }},
 	{"mem_not_counted_for_evict", func(r *reading) any { return r.Memory.NotEvictable() + r.memory.AOF }},
+	{"mem_unevictable", unevictable},
 	{"mem_replication_backlog", func(r *reading) any { return r.memory.Backlog }},
 	{"mem_total_replication_buffers", func(r *reading) any {
 		return r.memory.Backlog + r.memory.Replicas + r.memory.Reserve
@@ -65,4 +66,12 @@ var memoryFields = []field{
 	{"active_defrag_running", func(r *reading) any { return r.Compactor.Percent() }},
 	{"lazyfree_pending_objects", func(r *reading) any { return r.Store.Pending() + r.Store.FreeingOpaque() }},
 	{"lazyfreed_objects", func(r *reading) any { return r.Store.Reclaimed() + r.Stats.ReserveDropped }},
+}
+
+// unevictable is shown only where some databases are spared, since the estimate may have to sample keys.
+func unevictable(r *reading) any {
+	if r.Config.EvictableDatabases == nil {
+		return nil
+	}
+	return r.Evictor.Unevictable()
 }

@@ -36,7 +36,21 @@ const (
 )
 
 // NewEvictor returns the evictor of one engine.
-func NewEvictor(o Options, memory *Memory) *Evictor { return &Evictor{with: o, memory: memory} }
+func NewEvictor(o Options, memory *Memory) *Evictor {
+	o.Store.SetEvictable(o.Front.Config.EvictableDatabases)
+	return &Evictor{with: o, memory: memory}
+}
+
+// SetDatabases applies a new evictable-databases, unless it names a database that does not exist.
+func (v *Evictor) SetDatabases() error {
+	cfg := v.with.Front.Config
+	if err := cfg.CheckEvictable(); err != nil {
+		return err
+	}
+	v.with.Store.SetEvictable(cfg.EvictableDatabases)
+	v.Start()
+	return nil
+}
 
 // Admit calls MakeRoom for a client's command, and remembers the result for the scripts that the command runs.
 func (v *Evictor) Admit() (ok bool) {
@@ -108,8 +122,8 @@ func (v *Evictor) HasRoom(limit uint64) bool {
 	return v.memory.limited()-uint64(v.with.Store.Garbage()) <= limit
 }
 
-// Unevictable estimates what would count against maxmemory after every key that the policy allows was evicted. Keys in
-// cluster slots that are hidden from eviction (Store.HideSlots) may be left out.
+// Unevictable estimates what would count against maxmemory after every key that the policy and evictable-databases
+// allow was evicted. Keys in cluster slots that are hidden from eviction (Store.HideSlots) may be left out.
 func (v *Evictor) Unevictable() uint64 {
 	st := v.with.Store
 	freed := st.Garbage() + st.EvictableBytes(policies[v.with.Front.Config.MaxmemoryPolicy])
