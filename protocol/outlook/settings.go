@@ -13,8 +13,13 @@ var compared = [...]string{
 	"maxmemory", "maxmemory-policy", "maxmemory-clients", "appendonly", "appendfsync", "save",
 	"stop-writes-on-bgsave-error", "min-replicas-to-write", "min-replicas-max-lag", "min-sync-replicas",
 	"notify-keyspace-events", "maxclients", "timeout", "proto-max-bulk-len", "client-query-buffer-limit",
-	"client-output-buffer-limit", "busy-reply-threshold", "sync-serve-alone",
+	"client-output-buffer-limit", "busy-reply-threshold",
+	EvictableDatabases,
 }
+
+// EvictableDatabases is the directive that spares databases from eviction. A server that lacks it evicts from
+// AllDatabases.
+const EvictableDatabases, AllDatabases = "evictable-databases", "all"
 
 // Directives returns the names of the directives that should match across a failover.
 func Directives() []string { return slices.Clone(compared[:]) }
@@ -26,15 +31,24 @@ type Settings [len(compared)]uint32
 // SettingsOf computes the digests. value must return a directive's value as CONFIG GET shows it.
 func SettingsOf(value func(directive string) string) (s Settings) {
 	for i, name := range compared {
-		s[i] = max(crc32.ChecksumIEEE([]byte(value(name))), 1)
+		s[i] = digestOf(value(name))
 	}
 	return s
 }
 
-// Differences lists the directives that both servers report, but with different values.
-func (s *Settings) Differences(other *Settings) (names []string) {
+var allDigest = digestOf(AllDatabases)
+
+func digestOf(value string) uint32 { return max(crc32.ChecksumIEEE([]byte(value)), 1) }
+
+// Differences lists the directives that the replica s and its primary both report, but with different values. A replica
+// that is too old for EvictableDatabases differs from a primary that uses it: once promoted, it would evict any key.
+func (s *Settings) Differences(primary *Settings) (names []string) {
 	for i, name := range compared {
-		if s[i] != 0 && other[i] != 0 && s[i] != other[i] {
+		own := s[i]
+		if own == 0 && name == EvictableDatabases {
+			own = allDigest
+		}
+		if own != 0 && primary[i] != 0 && own != primary[i] {
 			names = append(names, name)
 		}
 	}

@@ -141,6 +141,9 @@ func (d *diagnosis) mistakes() (list []warning.Warning) {
 	if w := d.noLiveness(); w.Found() {
 		list = append(list, w)
 	}
+	if present(f.Primary) && f.Primary.Profile.HasLittleToEvict() {
+		list = append(list, warning.LittleToEvict.With(f.Shown(f.Primary.Addr).String()))
+	}
 	if w := d.otherUsers(); w.Found() {
 		list = append(list, w)
 	}

@@ -71,6 +71,10 @@ func (w *watch) findings() (records [][]Field) {
 		if !s.IsPrimary() {
 			add(w.leadFinding(s))
 		}
+		if evictsOtherwise(s) {
+			differs := warning.OtherSettings.With(f.Shown(s.Addr).String() + " differs in " + outlook.EvictableDatabases)
+			add(finding{check: "eviction", server: s, target: f.Primary, problem: differs})
+		}
 		for _, t := range targets {
 			if t != s {
 				add(w.followFinding(s, t))
@@ -107,6 +111,13 @@ func (w *watch) leadFinding(s *observe.Server) finding {
 		x.problem = w.rehearsal.Obstacle(s, rehearsal.PrimaryLoss)
 	}
 	return x
+}
+
+// evictsOtherwise reports whether s could be promoted, and would then spare other databases than the primary does. Of
+// all settings, only this one fails a rehearsal: the failover would silently delete keys that were meant to stay.
+func evictsOtherwise(s *observe.Server) bool {
+	differences := s.Profile.Settings.Differences(&s.Fleet.Primary.Profile.Settings)
+	return s.Priority != 0 && slices.Contains(differences, outlook.EvictableDatabases)
 }
 
 // followFinding returns the result of the check whether s could become a replica of target.

@@ -16,6 +16,9 @@ func (f *fleet) atLimit() (a answer, ok bool) {
 			withRemedy(remedy), true
 	}
 	switch {
+	case f.isOutOfMemory() && f.infoField("mem_unevictable") != "":
+		return turnsAway("refuses writes at maxmemory", "answers writes with OOM",
+			"raise maxmemory, or delete keys that evictable-databases and maxmemory-policy spare")
 	case f.isOutOfMemory():
 		return turnsAway("refuses writes at maxmemory", "answers writes with OOM",
 			"raise maxmemory, delete keys, or choose a maxmemory-policy that can evict them")

@@ -292,6 +292,9 @@ var (
 		"resolve-hostnames is no, so names are ignored", "set it, or replica-announce-ip on the replica")
 	ReplicaIgnored = declare(warns, "replica-ignored", "a replica is ignored: its line in the primary's INFO is <fault>",
 		"check its replica-announce-ip and replica-announce-port")
+	LittleToEvict = declare(warns, "little-to-evict", "what the primary <server> may not evict takes over 90 percent of "+
+		"its maxmemory, and at 100 it refuses writes", "raise maxmemory, or shrink the databases that are not in "+
+		"evictable-databases")
 	TooMany = declare(warns, "too-many", "a <replica or sentinel> is ignored: the limit is reached",
 		"SENTINEL RESET forgets those that are gone")
 )
@@ -389,7 +392,7 @@ func Kinds() []*Kind {
 		OutOfSync,
 		StockFirst, GroupFirst, Overtaken,
 		PassedOver, Uncounted, SharedAddress, SharedID, SentinelByName, HelloIgnored, OtherFleet, OtherHistory,
-		OtherUsers, UnknownAddress, NewerEpoch, Reinstated, ReplicaByName, ReplicaIgnored, TooMany,
+		OtherUsers, UnknownAddress, NewerEpoch, Reinstated, ReplicaByName, ReplicaIgnored, LittleToEvict, TooMany,
 		FollowUndone, PromotionUndone,
 		AuthPassMissing, AuthPassWrong, SentinelPass, Denied, Renamed,
 		NoSuchHost, TLS, Refused, TimedOut, LinkError, MaxClients, ProtectedMode, HungUp, NoAnswer,

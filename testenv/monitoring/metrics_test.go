@@ -51,7 +51,7 @@ func scrapes(t *testing.T) (all []string) {
 	all = append(all, await(t, "http://127.0.0.1:"+frontHTTP+"/metrics", 200, "redis_front_silent_links 0"))
 
 	port := must(testenv.FreePort())
-	node := testenv.Ours.StartNode(t, "--http-port", port)
+	node := testenv.Ours.StartNode(t, "--http-port", port, "--evictable-databases", "0")
 	node.Do(t, "EVAL", `return {err='A"}\\\255 text'}`, 0)
 	all = append(all, await(t, "http://127.0.0.1:"+port+"/metrics", 200, `redis_errors_total{err="A\"}\\\\\\xff"} 1`))
 

@@ -96,10 +96,11 @@ groups:
         expr: >-
           redis_memory_used_bytes / (redis_memory_max_bytes > 0) > 0.9
           and on (job, instance) redis_instance_info{maxmemory_policy="noeviction"}
+          or redis_mem_unevictable / (redis_memory_max_bytes > 0) > 0.9
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of maxmemory, and evicts nothing"
+          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of maxmemory for what it cannot evict"
       - alert: ValkeyRefusingCommands
         expr: >-
           rate(redis_errors_total{err=~"OOM|NOREPLICAS|NOSYNCREPLICAS|MISCONF|BUSY|MASTERDOWN|READONLY"}[3m]) > 0

@@ -20,6 +20,8 @@ type Profile struct {
 	LastDB    uint64
 	DataBytes uint64
 	Maxmemory uint64
+	// Unevictable is the bytes that eviction cannot free. Only a server that spares some databases reports it.
+	Unevictable uint64
 	// CopyNeeds names what a replica lacked for its last full sync; "" if nothing.
 	CopyNeeds string
 	// Failed is the first command from its primary that a replica could not run; "" if none.
@@ -63,6 +65,8 @@ func (p *Profile) readLine(key, value string) {
 		p.countsReplicas = true
 	case "maxmemory":
 		p.Maxmemory = unsigned(value)
+	case "mem_unevictable":
+		p.Unevictable = unsigned(value)
 	case "connected_clients":
 		p.clients = unsigned(value)
 	case "maxclients":
@@ -122,6 +126,12 @@ func (p *Profile) ReplicasNeeded() int {
 // the limit, as clients come and go.
 func (p *Profile) Crowded() bool {
 	return p.maxclients > 0 && p.clients >= p.maxclients-p.maxclients/10
+}
+
+// HasLittleToEvict reports whether what the server may not evict is within a tenth of its maxmemory. Its memory use
+// gives no such notice, since a cache keeps that at the limit.
+func (p *Profile) HasLittleToEvict() bool {
+	return p.Maxmemory > 0 && p.Unevictable > p.Maxmemory-p.Maxmemory/10
 }
 
 // Shortfall says what the replica p lacks to hold the data that primary has, or could get with a single write: a

@@ -10,6 +10,9 @@ tests:
       - {series: 'redis_memory_used_bytes{job="v",instance="full"}', values: 95x11}
       - {series: 'redis_memory_max_bytes{job="v",instance="full"}', values: 100x11}
       - {series: 'redis_instance_info{job="v",instance="full",maxmemory_policy="noeviction"}', values: 1x11}
+      - {series: 'redis_mem_unevictable{job="v",instance="queues"}', values: 95x11}
+      - {series: 'redis_memory_max_bytes{job="v",instance="queues"}', values: 100x11}
+      - {series: 'redis_mem_unevictable{job="v",instance="cache"}', values: 50x11}
       - {series: 'redis_memory_used_bytes{job="v",instance="cache"}', values: 99x11}
       - {series: 'redis_memory_max_bytes{job="v",instance="cache"}', values: 100x11}
       - {series: 'redis_instance_info{job="v",instance="cache",maxmemory_policy="allkeys-lru"}', values: 1x11}
@@ -58,6 +61,7 @@ tests:
           - {labels: '{alertname="ValkeyCannotSetAside",instance="refuses"}', value: 1}
           - {labels: '{alertname="ValkeyCannotSetAside",instance="gave-up"}', value: 1}
           - {labels: '{alertname="ValkeyMemoryNearlyFull",instance="full"}', value: 1}
+          - {labels: '{alertname="ValkeyMemoryNearlyFull",instance="queues"}', value: 1}
           - {labels: '{alertname="ValkeyNoFailoverPossible",master_name="exposed"}', value: 1}
           - {labels: '{alertname="ValkeyFailoverAtRisk",master_name="risky"}', value: 1}
           - {labels: '{alertname="ValkeyArchiveStale",instance="unarchived"}', value: 1}
