@@ -66,8 +66,7 @@ func excessMemory(n *remote.Node) int64 {
 
 // CheckTakesData fails if replica has missed commands, or would refuse writes after its promotion.
 func CheckTakesData(replica *remote.Node) error {
-	if excessMemory(replica) > 0 && replica.Info["maxmemory_policy"] == "noeviction" {
-		limit, used := replica.Info.Int("maxmemory"), replica.CountedMemory()
+	if limit, used := replica.Info.Int("maxmemory"), replica.Unevictable(); limit > 0 && used > limit {
 		return fmt.Errorf("%s needs %s for the data, and its maxmemory is %s: raise that", replica, report.Size(used),
 			report.Size(limit))
 	}

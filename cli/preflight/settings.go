@@ -1,6 +1,7 @@
 package preflight
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -12,6 +13,9 @@ import (
 // VitalSettings are the directives in which a difference breaks slot moves, or a promise to clients.
 var VitalSettings = settings(vitalDirectives)
 
+// EvictableDatabases is the one setting in which a difference lets a shard evict the keys that the others spare.
+var EvictableDatabases = settings([]string{outlook.EvictableDatabases})
+
 // Settings are all directives that should be equal on all shards. They include those that a failover should not change.
 var Settings = settings(slices.Concat(vitalDirectives, outlook.Directives(), []string{
 	"replicate-acl", "acl-pubsub-default", "tls-auth-clients", "tls-auth-clients-user", "cluster-preferred-endpoint-type",
@@ -22,12 +26,16 @@ var Settings = settings(slices.Concat(vitalDirectives, outlook.Directives(), []s
 
 var vitalDirectives = []string{
 	"databases", "cluster-databases", "primaryuser", "primaryauth", "tls-cluster", "tls-replication", "min-sync-replicas",
-	"appendfsync", "maxmemory-policy", "notify-keyspace-events",
+	"appendfsync", "maxmemory-policy", "notify-keyspace-events", outlook.EvictableDatabases,
 }
 
 func settings(directives []string) Aspect {
 	read := func(n *remote.Node) (map[string]string, error) {
-		return n.Record(append([]string{"CONFIG", "GET"}, directives...)...)
+		values, err := n.Record(append([]string{"CONFIG", "GET"}, directives...)...)
+		if err == nil { // A release that lacks this directive does differ from one that uses it.
+			values[outlook.EvictableDatabases] = cmp.Or(values[outlook.EvictableDatabases], outlook.AllDatabases)
+		}
+		return values, err
 	}
 	return Aspect{"settings", read, describeSetting}
 }

@@ -272,5 +272,16 @@ func (n *Node) CountedMemory() int64 {
 	return n.Info.Int("used_memory") - n.Info.Int("mem_not_counted_for_evict")
 }
 
+// SparesDatabases reports whether the last INFO is that of a server whose evictable-databases is not all.
+func (n *Node) SparesDatabases() bool { return n.Info["mem_unevictable"] != "" }
+
+// Unevictable returns the part of CountedMemory that n is known to be unable to evict.
+func (n *Node) Unevictable() int64 {
+	if n.Info["maxmemory_policy"] == "noeviction" {
+		return n.CountedMemory()
+	}
+	return n.Info.Int("mem_unevictable")
+}
+
 // HasSlots reports whether the last INFO is that of a node of a cluster.
 func (n *Node) HasSlots() bool { return n.Info["cluster_enabled"] == "1" || n.Info["shard_id"] != "" }

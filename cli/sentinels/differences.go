@@ -1,6 +1,7 @@
 package sentinels
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -11,11 +12,12 @@ import (
 
 	"valkey/cli/client"
 	"valkey/frontend/resp"
+	"valkey/protocol/outlook"
 )
 
 // compared lists the directives in which a replica should match its primary, because clients would notice a difference
 // after a failover.
-var compared = []string{"maxmemory", "maxmemory-policy", "appendonly", "appendfsync", "save"}
+var compared = []string{"maxmemory", "maxmemory-policy", "appendonly", "appendfsync", "save", outlook.EvictableDatabases}
 
 // fleetsAtOnce is how many primaries are compared with their replicas at the same time.
 const fleetsAtOnce = 16
@@ -124,6 +126,8 @@ func (g *Group) profile(server Row) (*profile, error) {
 	p.settings["modules"] = Modules(info)
 	if config.IsError() {
 		p.hidden = append(p.hidden, "the settings of "+server.Addr()+" are not compared: "+Word(config))
+	} else { // A release that lacks this directive does differ from one that uses it.
+		p.settings[outlook.EvictableDatabases] = cmp.Or(p.settings[outlook.EvictableDatabases], outlook.AllDatabases)
 	}
 	if users.IsError() && p.info["acl_digest"] == "" {
 		p.hidden = append(p.hidden, "the users of "+server.Addr()+" are not compared: "+Word(users))

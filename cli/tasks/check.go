@@ -86,7 +86,8 @@ func planCheck(_ context.Context, r *runner, _ []string) (*plan, error) {
 			}
 		}
 		for _, id := range slices.Sorted(maps.Keys(clusters)) {
-			if checkRoutes(ctx, r, id) {
+			servers, misroutes := checkRoutes(ctx, r, id)
+			if differ := checkShardsEvictAlike(r.ui, servers); differ || misroutes {
 				failed = errGaps
 			}
 			if err := checkClusterWarnings(ctx, r.dir, clusters[id]); err != nil {

@@ -26,6 +26,8 @@ type routeCheck struct {
 	cluster *strictCluster
 	// running has the servers that answer at the sentinels' addresses, by node ID.
 	running map[string]*remote.Node
+	// answered lists those servers in the order of the shards.
+	answered []*remote.Node
 	// followed has the outcome of each route, so that it is tried once however many servers name it.
 	followed map[route]error
 	// failedBefore is the first try's followed. A route that fails again keeps that error, since the text of an error may
@@ -45,7 +47,8 @@ type route struct {
 
 // checkRoutes prints what a client of the cluster id would meet, and reports whether that includes a gap. Only a gap
 // that lasts for briefTrouble counts, since the nodes need a moment to learn of a slot move or a failover.
-func checkRoutes(ctx context.Context, r *runner, id string) (hasGaps bool) {
+// servers are those that have answered.
+func checkRoutes(ctx context.Context, r *runner, id string) (servers []*remote.Node, hasGaps bool) {
 	began := time.Now()
 	c := followRoutes(r.dir, id, nil)
 	for tries := 1; len(c.gaps) > 0 && ctx.Err() == nil && (tries == 1 || time.Since(began) < briefTrouble); tries++ {
@@ -66,7 +69,7 @@ func checkRoutes(ctx context.Context, r *runner, id string) (hasGaps bool) {
 	if len(c.untried) > 0 {
 		r.ui.Say("Not tried for cluster clients: %s", c.untried[0])
 	}
-	return len(c.gaps) > 0
+	return c.answered, len(c.gaps) > 0
 }
 
 func followRoutes(d *directory, id string, failedBefore map[route]error) *routeCheck {
@@ -79,15 +82,14 @@ func followRoutes(d *directory, id string, failedBefore map[route]error) *routeC
 		c.untried = append(c.untried, err.Error())
 		return c
 	}
-	var servers []*remote.Node
 	for _, s := range c.cluster.shards {
 		for _, n := range s.servers() {
 			if c.identify(n) {
-				servers = append(servers, n)
+				c.answered = append(c.answered, n)
 			}
 		}
 	}
-	for _, n := range servers {
+	for _, n := range c.answered {
 		c.followFrom(n)
 	}
 	return c

@@ -13,6 +13,7 @@ import (
 	"valkey/cli/remote"
 	"valkey/cli/retry"
 	"valkey/cli/sentinels"
+	"valkey/protocol/outlook"
 )
 
 // Reasons why configure refuses a directive, worded to follow the directive's name.
@@ -205,7 +206,7 @@ func (c *change) addDoubts(p *plan) {
 func (c *change) checkWrites() error {
 	err := c.fleet.checkWrites(probeKey)
 	codes := []client.Code{"MISCONF", "NOREPLICAS"}
-	if strings.HasPrefix(c.name, "maxmemory") {
+	if strings.HasPrefix(c.name, "maxmemory") || c.name == outlook.EvictableDatabases {
 		codes = append(codes, "OOM")
 	}
 	if slices.ContainsFunc(codes, func(code client.Code) bool { return code.In(remote.Refusal(err)) }) {

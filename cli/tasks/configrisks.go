@@ -3,12 +3,16 @@ package tasks
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
 
+	"valkey/cli/preflight"
 	"valkey/cli/remote"
 	"valkey/cli/report"
+	"valkey/configs"
+	"valkey/protocol/outlook"
 )
 
 // This file predicts the harm that a new value would do, so that a dry run shows it and no client suffers it. Harm that
@@ -42,6 +46,8 @@ func (c *change) checkValue(ctx context.Context) error {
 		return c.checkReserve()
 	case "maxmemory", "maxmemory-policy":
 		return c.checkMemory()
+	case outlook.EvictableDatabases:
+		return c.checkEvictable()
 	case "appendonly", "save", "stop-writes-on-bgsave-error":
 		return c.checkFiles(ctx)
 	}
@@ -116,12 +122,34 @@ func (c *change) checkMemory() error {
 	case limit == 0 || !isLowered && !stopsEvicting:
 	case limit < used && policy == "noeviction":
 		return fmt.Errorf("%s makes it refuse writes under noeviction", usage)
+	case c.name == "maxmemory" && limit < c.fleet.primary.Unevictable():
+		return fmt.Errorf("%s makes it refuse writes: it may not evict %s of that", usage,
+			report.Size(c.fleet.primary.Unevictable()))
 	case limit < used:
 		c.doubts = append(c.doubts, usage+" makes it evict keys, which cannot be undone")
 	case stopsEvicting && used > limit/100*nearlyFullPercent:
 		c.ui.Caveat("%s soon makes it refuse writes under noeviction", usage)
 	default:
 		c.ui.Checked("%s is enough", usage)
+	}
+	return nil
+}
+
+// checkEvictable asks before a new evictable-databases exposes keys that are spared now.
+func (c *change) checkEvictable() error {
+	list, err := configs.ParseDatabaseList([]string{c.value})
+	if err != nil || c.lacksPrimary() {
+		return err
+	}
+	primary := c.fleet.primary
+	before, err := configs.ParseDatabaseList([]string{c.before[primary]})
+	if err != nil || !evicts(primary) || primary.Info.Int("maxmemory") == 0 {
+		return err
+	}
+	for _, db := range slices.Sorted(maps.Keys(preflight.DatabasesWithKeys(primary))) {
+		if list.Has(db) && !before.Has(db) {
+			c.doubts = append(c.doubts, fmt.Sprintf("database %d has keys that are spared now, and would be evicted", db))
+		}
 	}
 	return nil
 }

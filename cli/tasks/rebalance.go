@@ -223,6 +223,9 @@ func (t *reshaping) addMoves(ctx context.Context, p *plan, shares []share) error
 	}
 	for _, s := range t.cluster.shards {
 		if bytes, receives := incoming[s.name]; receives {
+			if err := t.checkSparedRoom(s, transfers); err != nil {
+				return err
+			}
 			if err := t.checkRoom(p, s, bytes); err != nil {
 				return err
 			}

@@ -24,13 +24,17 @@ type memoryRoom struct {
 	bytes  int64
 }
 
-// roomAt judges by n's last INFO. What arrives also fills the replication backlog, which counts against maxmemory.
-func roomAt(n *remote.Node) memoryRoom {
+// roomAt judges by n's last INFO.
+func roomAt(n *remote.Node) memoryRoom { return roomBeside(n, n.CountedMemory()) }
+
+// roomBeside returns the room that n has while used bytes stay. What arrives also fills the replication backlog, which
+// counts against maxmemory.
+func roomBeside(n *remote.Node, used int64) memoryRoom {
 	limit := n.Info.Int("maxmemory")
 	if limit == 0 {
 		return memoryRoom{n, unlimitedBytes}
 	}
-	free := max(limit-n.CountedMemory(), 0)
+	free := max(limit-used, 0)
 	backlog := max(n.Info.Int("repl_backlog_size")-n.Info.Int("mem_replication_backlog"), 0)
 	return memoryRoom{n, max(free-backlog, free/2)}
 }
@@ -98,19 +102,22 @@ func (t *reshaping) fitToMemory(ctx context.Context, p *plan, shares []share, pl
 		}
 	}
 	transfers, isChanged := f.fit(planned)
-	if isChanged {
+	transfers, isChangedAgain := t.fitSpared(shares, transfers)
+	if isChanged || isChangedAgain {
 		p.note("the slots are chosen by their bytes, so that every shard stays below its maxmemory")
 	}
 	return transfers, nil
 }
 
 // checkChunk fails for good if slots no longer fit, unless the operator has accepted that target overflows. --yes
-// also accepts evictions that the plan has not foreseen, since clients fill a cache while its slots move.
+// also accepts evictions that the plan has not foreseen, since clients fill a cache while its slots move. Even then
+// the slots must fit whole beside what the target spares, as it cannot evict their keys while they arrive.
 func (t *reshaping) checkChunk(ctx context.Context, source, target *strictShard, slots *slot.Set) error {
-	if slices.Contains(t.overfilled, target.name) || t.ui.Yes && evicts(target.primary) {
-		return nil
+	mayEvict := slices.Contains(t.overfilled, target.name) || t.ui.Yes && evicts(target.primary)
+	room := sparedRoomAt(target.primary)
+	if !mayEvict {
+		_, room = t.roomOf(target)
 	}
-	_, room := t.roomOf(target)
 	if room.bytes == unlimitedBytes {
 		return nil
 	}

@@ -52,6 +52,12 @@ func TestAChunkThatHasOutgrownThePlanStays(t *testing.T) {
 	}
 	task.ui.Yes = true
 	must(t, check())
+	target.primary.Info["repl_backlog_size"], target.primary.Info["mem_unevictable"] = "0", "401"
+	if err := check(); !retry.IsFinal(err) {
+		t.Errorf("with --yes, a target that spares too much gives %v", err)
+	}
+	target.primary.Info["repl_backlog_size"] = "500"
+	delete(target.primary.Info, "mem_unevictable")
 	target.primary.Info["maxmemory_policy"] = "noeviction"
 	if err := check(); !retry.IsFinal(err) {
 		t.Errorf("with --yes, a target that would refuse writes gives %v", err)

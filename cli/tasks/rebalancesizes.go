@@ -23,12 +23,14 @@ type measurement struct {
 	slotSizes
 	// placed has the slots whose sizes were measured. The others are guessed from their numbers of keys.
 	placed slot.Set
+	// spared is the part of the sizes that lies outside the shard's evictable-databases.
+	spared slotSizes
 }
 
 // measure updates t.sizes for s. Releases up to 0.7.0 do not tell the bytes of their slots, so each key has to be
 // weighed. That takes long, and is done only if the data whose slots are unknown exceeds slackBytes.
 func (t *reshaping) measure(ctx context.Context, s *strictShard, slackBytes int64) error {
-	bytes, err := askSlotBytes(s.primary)
+	bytes, err := askSlotBytes(s.primary, "BYTES")
 	if remote.Refusal(err) != "" {
 		known := t.sizes[s.name]
 		unplaced := s.dataBytes()
@@ -53,7 +55,10 @@ func (t *reshaping) measure(ctx context.Context, s *strictShard, slackBytes int6
 		return err
 	}
 	t.sizes[s.name] = m
-	return s.spreadRest(&m.slotSizes)
+	if err := s.spreadRest(&m.slotSizes); err != nil {
+		return err
+	}
+	return t.measureSpared(s, m)
 }
 
 // dataBytes returns the memory of the shard's keys, with the tables and indexes that grow with them.
@@ -68,8 +73,8 @@ func (s *strictShard) dataBytes() int64 {
 	return info.Int("used_memory_dataset") + max(tables, 0)
 }
 
-func askSlotBytes(n *remote.Node) (*slotSizes, error) {
-	v, err := n.Repeatable("SLOTMAP", "BYTES")
+func askSlotBytes(n *remote.Node, subcommand string) (*slotSizes, error) {
+	v, err := n.Repeatable("SLOTMAP", subcommand)
 	sizes := new(slotSizes)
 	for _, row := range v.Elems {
 		if isSlotRow(row) {

@@ -158,7 +158,7 @@ func inferWrites(n *remote.Node) error {
 	switch {
 	case good != "" && n.Info.Int("min_slaves_good_slaves") < limits.Int("min-slaves-to-write"):
 		return refusedWith("NOREPLICAS fewer than min-replicas-to-write replicas are good: " + good)
-	case n.Info["maxmemory_policy"] == "noeviction" && limit > 0 && n.CountedMemory() > limit:
+	case limit > 0 && n.Unevictable() > limit:
 		return refusedWith("OOM it uses more than maxmemory")
 	case n.Info.Int("min_sync_replicas") > 0 && n.Info.Int("sync_lease_ms") == 0:
 		return refusedWith("NOSYNCREPLICAS " + n.Info["sync_obstacle"])

@@ -296,7 +296,9 @@ var rooms = []room{
 	{path: "cli/client", floor: 3, may: []string{
 		"cli/options", "frontend/certs", "frontend/resp", "internal/sockets", "internal/vfs",
 	}},
-	{path: "cli/sentinels", floor: 4, may: []string{"cli/client", "cli/options", "cli/reply", "frontend/resp"}},
+	{path: "cli/sentinels", floor: 4, may: []string{
+		"cli/client", "cli/options", "cli/reply", "frontend/resp", "protocol/outlook",
+	}},
 	{path: "cli/clusternodes", floor: 1, may: []string{"internal/slot"}, pure: true},
 	{path: "cli/retry", floor: 0, may: []string{}, pure: true},
 	{path: "cli/report", floor: 0, may: []string{}},
@@ -326,7 +328,7 @@ var rooms = []room{
 		"cli/preflight", "cli/subcommands", "cli/keycompare",
 		"cli/sentinels", "cli/client", "cli/options", "cli/manual", "cli/reply", "frontend/resp", "internal/vfs",
 		"store/...", "internal/datafile", "cli/upgradecheck", "cli/dumps", "cli/keyrestore",
-		"cli/clusternodes", "cli/remote", "cli/report", "cli/retry",
+		"cli/clusternodes", "cli/remote", "cli/report", "cli/retry", "configs", "protocol/outlook",
 	}},
 	{path: "cli/...", floor: 5, never: slices.Concat(controlPlane, dataPlane)},
 	{path: "archive/place", floor: 1, may: []string{"internal/vfs"}},
