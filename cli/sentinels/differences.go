@@ -17,7 +17,9 @@ import (
 
 // compared lists the directives in which a replica should match its primary, because clients would notice a difference
 // after a failover.
-var compared = []string{"maxmemory", "maxmemory-policy", "appendonly", "appendfsync", "save", outlook.EvictableDatabases}
+var compared = []string{
+	"maxmemory", "maxmemory-policy", "appendonly", "appendfsync", "save", outlook.EvictableDatabases,
+}
 
 // fleetsAtOnce is how many primaries are compared with their replicas at the same time.
 const fleetsAtOnce = 16

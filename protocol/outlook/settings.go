@@ -17,9 +17,12 @@ var compared = [...]string{
 	EvictableDatabases,
 }
 
-// EvictableDatabases is the directive that spares databases from eviction. A server that lacks it evicts from
-// AllDatabases.
-const EvictableDatabases, AllDatabases = "evictable-databases", "all"
+const (
+	// EvictableDatabases is the directive that spares databases from eviction.
+	EvictableDatabases = "evictable-databases"
+	// AllDatabases is its default, and what holds on a server that lacks it.
+	AllDatabases = "all"
+)
 
 // Directives returns the names of the directives that should match across a failover.
 func Directives() []string { return slices.Clone(compared[:]) }
