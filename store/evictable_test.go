@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"testing"
+	"time"
 
 	"valkey/internal/slot"
 )
@@ -80,9 +81,10 @@ func TestSparedBytesBySlot(t *testing.T) {
 	}
 }
 
-// BenchmarkEvict replaces one key of a cache for each operation, alone and beside nine times as many spared keys.
+// BenchmarkEvict replaces the keys of a cache, alone and beside nine times as many spared keys. It reports the median
+// batch, which other work on the machine hardly changes.
 func BenchmarkEvict(b *testing.B) {
-	const cached = 100_000
+	const cached, batch = 100_000, 500
 	names := []string{"allkeys-lru", "allkeys-lfu", "allkeys-random", "volatile-lru", "volatile-lfu", "volatile-random",
 		"volatile-ttl"}
 	for i, policy := range evictingPolicies {
@@ -106,11 +108,18 @@ func BenchmarkEvict(b *testing.B) {
 					s.SetEvictable([]int{1})
 				}
 				b.ReportAllocs()
+				var took []time.Duration
 				for b.Loop() {
-					db, e, _ := s.Victim(policy, 5)
-					db.Remove(e)
-					add(1)
+					began := time.Now()
+					for range batch {
+						db, e, _ := s.Victim(policy, 5)
+						db.Remove(e)
+						add(1)
+					}
+					took = append(took, time.Since(began))
 				}
+				slices.Sort(took)
+				b.ReportMetric(float64(took[len(took)/2])/batch, "ns/key")
 			})
 		}
 	}
