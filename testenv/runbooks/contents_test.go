@@ -81,6 +81,9 @@ var recipes = []recipe{
 		"tasks.md#if-a-task-stops-writes":  0,
 		"tasks.md#one-task-at-a-time":      0,
 	}},
+	{name: "cache-beside-queues", on: all, follow: addCacheBesideQueues, covers: sections{
+		"connect.md#keep-a-cache-beside-queues": 1,
+	}},
 	{name: "change-passwords", on: all, follow: changePasswords, covers: sections{
 		"tasks.md#change-passwords": 1,
 	}},

@@ -34,6 +34,16 @@ func changeSettings(s *site) {
 	}
 }
 
+func addCacheBesideQueues(s *site) {
+	s.desk.run(s.page.block("fleet configure"))
+	restartSome(s)
+	wantSetting(s, "evictable-databases", "1")
+	wantSetting(s, "maxmemory-policy", "allkeys-lru")
+	s.awaitHealth()
+	s.desk.refuses("names database 99", "fleet configure evictable-databases 99 --yes")
+	wantSetting(s, "evictable-databases", "1")
+}
+
 // restartSome restarts a sentinel and a replica of each shard, which then have only what their files say.
 func restartSome(s *site) {
 	some := s.sentinels()[:1]
