@@ -14,7 +14,7 @@ var compared = [...]string{
 	"stop-writes-on-bgsave-error", "min-replicas-to-write", "min-replicas-max-lag", "min-sync-replicas",
 	"notify-keyspace-events", "maxclients", "timeout", "proto-max-bulk-len", "client-query-buffer-limit",
 	"client-output-buffer-limit", "busy-reply-threshold",
-	EvictableDatabases,
+	EvictableDatabases, "sync-serve-alone",
 }
 
 const (
