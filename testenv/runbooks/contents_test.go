@@ -240,6 +240,7 @@ var testedElsewhere = map[string]sections{
 	"testenv/ha.TestTheOldServerStaysOutAfterTheMove":          {"move.md#end-the-move": 0},
 	"testenv/ha.TestCheckJudgesTheCutOverWhileTheFleetFollows": {"tasks.md#rehearse-a-move": 0},
 	"testenv/ha.TestCutOverRefusals":                           {"move.md#if-the-old-server-is-stopped": 0},
+	"testenv/ha.TestPairAndTheLastRelease":                     {"pair.md#the-way-back": 0},
 	"testenv/interop.TestTools":                                {"migration.md#what-can-be-read": 1},
 	"testenv/interop.TestMigrationFromRedis":                   {"migration.md#one-server-of-redis-or-valkey": 0},
 	"testenv/interop.TestRollingUpgrade":                       {"migration.md#a-fleet-with-sentinels": 0},
