@@ -277,7 +277,7 @@
 //	no-room           keeps-serving: a server refuses a full sync, because its disk has no room to set its data aside
 //	history-chosen    one-answer: a replica has kept writes that its primary lacks, and an operator uses FORCE
 //	copies-destroyed  nothing-lost: more than min-sync-replicas servers have lost the value with their files or memory,
-//	                  and no server is left that has it. With sync-serve-alone, one restored snapshot is enough
+//	                  and no server is left that has it. With sync-serve-alone, one loss is enough if it is unseen
 //	lone-lost         writes-resume: with sync-serve-alone, a server has restarted without proof that it has kept its
 //	                  data, no write has been acknowledged since, and an operator uses FORCE
 //	damage-accepted   writes-resume: only damaged files have the last in-sync set, and an operator uses FORCE

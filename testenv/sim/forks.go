@@ -49,6 +49,7 @@ func (p *promises) noteMissed(by *node, last *ledger.Sync) {
 		owed := func(s *server) bool { return slices.Contains(certain, s) || !e.restored && slices.Contains(known, s) }
 		e.missed = e.missed || len(e.keepers) > 0 && !slices.ContainsFunc(e.keepers, owed)
 		e.traceless = e.traceless || !anyData && !last.InForce()
+		e.excused = e.excused || f.Shape.Pair && e.traceless && len(e.keepers) == 0
 	}
 }
 
@@ -121,11 +122,15 @@ func (p *promises) elected(x syncset.Set, by *node) {
 // lacks, and their last in-sync sets were issued under different claims (numbered rights to issue such sets).
 func (s *server) keepsOtherHistory() bool {
 	p, _ := s.n.endpoints[s.primary].(*server)
-	if s.strict == nil || !s.up || s.linkUp || s.last == nil || p == nil || !p.up || p.last == nil {
+	if s.strict == nil || !s.up || s.linkUp || s.last == nil || p == nil || !p.up {
+		return false
+	}
+	if p.last == nil && !s.check.f.Shape.Pair { // A new primary of a pair gets no set without s.
 		return false
 	}
 	lacks := func(write *effect) bool { return !p.last.has(write) }
-	return s.last.set.Number.Claim() != p.last.set.Number.Claim() && slices.ContainsFunc(s.last.values[:], lacks)
+	theirs := p.last.place().Last.Number
+	return s.last.set.Number.Claim() != theirs.Claim() && slices.ContainsFunc(s.last.values[:], lacks)
 }
 
 // forkNoticed is how long a sentinel that knows a replica may take to report that the replica has diverged.
