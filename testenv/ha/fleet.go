@@ -125,7 +125,7 @@ func Create(dir string, o Options) (*Fleet, error) {
 		}
 	}
 	if o.HTTP {
-		if err := f.serveHTTP(ports); err != nil {
+		if err := f.serveHTTP(slices.Concat(ports[:o.serverCount()], ports[o.size():])); err != nil {
 			return nil, err
 		}
 	}
