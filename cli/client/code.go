@@ -19,6 +19,7 @@ const (
 	PromotionDenied   Code = "promotion-denied"
 	PromotionRenamed  Code = "promotion-renamed"
 	ReplicationDenied Code = "replication-denied"
+	SyncAlone         Code = "sync-alone"
 	SyncNoSpare       Code = "sync-no-spare"
 	SyncOlderSentinel Code = "sync-older-sentinel"
 	SyncWaits         Code = "sync-waits"

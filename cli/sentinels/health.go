@@ -39,6 +39,9 @@ func (k *knowledge) obstacle(primary Row) (string, error) {
 	if err != nil || v.IsError() {
 		return Word(v), err
 	}
+	if IsAlone(primary) {
+		return primary["sync-members"] + " serves alone, and no other server has its last writes", nil
+	}
 	replicas, err := ownView(k.conn, "REPLICAS", primary["name"])
 	switch {
 	case err != nil:

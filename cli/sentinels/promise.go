@@ -126,7 +126,7 @@ func (v *survey) checkSentinels(p *promise) {
 func (v *survey) checkSpare(p *promise) {
 	needed, inSync := v.primary.Int("min-sync-replicas"), int64(strings.Count(v.primary["sync-members"], ","))
 	switch {
-	case needed > 0 && inSync <= needed:
+	case IsAlone(v.primary), needed > 0 && inSync <= needed && !MayServeAlone(v.primary):
 		p.Missing = append(p.Missing, "a spare in-sync replica")
 	case v.primary["failover-obstacle"] != "":
 		p.Missing = append(p.Missing, "a way to fail over")

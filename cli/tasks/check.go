@@ -74,6 +74,9 @@ func planCheck(_ context.Context, r *runner, _ []string) (*plan, error) {
 			if err != nil {
 				return err
 			}
+			if err := found.addPair(ctx, r.dir); err != nil {
+				return err
+			}
 			if i > 0 {
 				r.ui.Say("")
 			}

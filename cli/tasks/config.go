@@ -154,6 +154,7 @@ func (all changes) addSteps(p *plan) {
 	}
 	for _, c := range all {
 		c.addSet(p, c.order[len(c.order)-1])
+		c.addAloneWait(p)
 	}
 	for _, c := range all {
 		for _, n := range c.order {
@@ -288,7 +289,7 @@ func (c *change) prepare(ctx context.Context) error {
 	if err := remote.Each(c.order, func(n *remote.Node) error {
 		value, known, err := n.Directive(c.name)
 		if err == nil && !known {
-			return fmt.Errorf("%s has no directive %q", n, c.name)
+			return c.errUnknown(n)
 		}
 		c.before[n] = value
 		return err

@@ -31,7 +31,10 @@ func (c *change) checkValue(ctx context.Context) error {
 			return fmt.Errorf("with %s no on all servers, clients would find no replica", c.name)
 		}
 	case "min-replicas-to-write", "min-slaves-to-write":
+		c.doubtReplicasInPair(n)
 		return c.checkReplicas(n, isLinked)
+	case "sync-serve-alone":
+		return c.checkServeAlone()
 	case "min-sync-replicas":
 		if err := c.checkReplicas(n, mayBeInSync); err != nil {
 			return err

@@ -10,6 +10,7 @@ import (
 	"valkey/cli/remote"
 	"valkey/cli/report"
 	"valkey/cli/retry"
+	"valkey/cli/sentinels"
 )
 
 // syncsMax is how many full syncs per replica a restore tolerates before it gives up, since writes are refused
@@ -101,9 +102,12 @@ func (u *upload) obstacleOfLaggards() error {
 }
 
 // leaveOutLaggards excludes the laggards from the task, and reports true, if enough replicas have the restored data: as
-// many as writes need, and at least one.
+// many as writes need, and at least one unless the primary may serve alone.
 func (u *upload) leaveOutLaggards() bool {
-	if len(u.laggards) == 0 || u.refresh() != nil || u.checkHistory() != nil || u.copies() < max(u.copiesForWrites(), 1) {
+	if len(u.laggards) == 0 || u.refresh() != nil || u.checkHistory() != nil {
+		return false
+	}
+	if u.copies() < u.copiesForWrites() || u.copies() == 0 && !sentinels.MayServeAlone(u.fleet.record) {
 		return false
 	}
 	for _, l := range u.laggards {
@@ -120,7 +124,11 @@ func (u *upload) copies() int64 { return int64(len(u.fleet.replicas) - len(u.lag
 
 func (u *upload) copiesForWrites() int64 {
 	// CONFIG may be disabled on the server. An error then leaves only the number from INFO.
-	needed, _ := replicasForWrites(u.fleet.primary)
+	mayRunAlone := sentinels.MayServeAlone(u.fleet.record)
+	needed, _ := replicasForWrites(u.fleet.primary, mayRunAlone)
+	if mayRunAlone {
+		return needed
+	}
 	return max(needed, u.fleet.primary.Info.Int("min_sync_replicas"))
 }
 

@@ -81,11 +81,13 @@ func (d *departure) begin(all witnesses) error {
 	case v.record["runid"] != d.subject.Info["run_id"]:
 		return fmt.Errorf("%s does not have %s as the primary", v.asked, d.subject)
 	}
-	needed, err := replicasForWrites(d.subject)
+	fit := d.candidates(all)
+	needsReplica := func(row sentinels.Row) bool { return !servesAlone(d.dir.server(row)) }
+	mayRunAlone := sentinels.MayServeAlone(v.record) && !slices.ContainsFunc(fit, needsReplica)
+	needed, err := replicasForWrites(d.subject, mayRunAlone)
 	if err != nil {
 		return err
 	}
-	fit := d.candidates(all)
 	if int64(len(fit)) <= needed && d.patient() {
 		return fmt.Errorf("the sentinels see %s in sync, and writes need a successor and %d more",
 			report.Count(len(fit), "replica"), needed)
@@ -132,8 +134,12 @@ func (d *departure) checkSucceeded(all witnesses) error {
 	return nil
 }
 
-// replicasForWrites returns how many replicas n needs, as a primary, to accept writes.
-func replicasForWrites(n *remote.Node) (int64, error) {
+// replicasForWrites returns how many replicas n needs, as a primary, to accept writes. With mayRunAlone, strict
+// mode needs none.
+func replicasForWrites(n *remote.Node, mayRunAlone bool) (int64, error) {
 	limits, err := n.Record("CONFIG", "GET", "min-*")
+	if mayRunAlone {
+		return limits.Int("min-slaves-to-write"), err
+	}
 	return max(limits.Int("min-sync-replicas"), limits.Int("min-slaves-to-write")), err
 }

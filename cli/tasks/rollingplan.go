@@ -34,6 +34,7 @@ func planRolling(ctx context.Context, r *runner, _ []string) (*plan, error) {
 	if t.left, err = t.withoutSkipped(all); err != nil {
 		return nil, err
 	}
+	tieBreakersFirst(t.left, t.top.shards())
 	slices.SortStableFunc(t.left, func(a, b *machine) int { return len(t.ledFrom(a)) - len(t.ledFrom(b)) })
 	p.title = fmt.Sprintf("Run %q for %s, one at a time", r.opts.command, report.Count(len(t.left), "machine"))
 	p.healthy, p.abort = t.healthy, t.abort
@@ -48,6 +49,7 @@ func planRolling(ctx context.Context, r *runner, _ []string) (*plan, error) {
 		}
 		for _, s := range t.ledFrom(m) {
 			noteWarnings(p, s.fleet)
+			noteSpellsAlone(p, s.fleet)
 			p.addFor([]string{s.name}, func(ctx context.Context) error { return t.handOver(ctx, s, m) },
 				"hand %s over from %s, by a coordinated failover", s.name, s.primary.Target.Address())
 		}
@@ -167,7 +169,7 @@ func (t *rolling) checkWithout(m *machine) error {
 		if err := t.checkSuccessor(s, m); err != nil || s.unseen {
 			return err
 		}
-		needed, err := replicasForWrites(s.primary)
+		needed, err := replicasForWrites(s.primary, s.mayRunAlone())
 		if left := len(s.replicas) - len(those(s.servers(), m.holds)); int64(left) < needed {
 			return fmt.Errorf("%s needs %s to take writes, and has %d without %s", s.name, report.Count(needed, "replica"), left,
 				m.host)

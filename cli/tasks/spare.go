@@ -27,7 +27,7 @@ func (f *fleet) checkRecovered(before *fleet) error {
 // checkSpare fails if a healthy fleet could not keep accepting writes after the loss of any one server. The sentinels
 // judge that, and their approval counts only after a fresh failover rehearsal.
 func (f *fleet) checkSpare() error {
-	if err := cmp.Or(f.checkSetIsWhole(), f.checkShard()); err != nil {
+	if err := cmp.Or(f.checkNotAlone(), f.checkSetIsWhole(), f.checkShard()); err != nil {
 		return err
 	}
 	if err := f.lossObstacle(); err != nil {
@@ -68,7 +68,8 @@ func (f *fleet) checkMachines() error {
 func (f *fleet) isTooSmall() bool {
 	why := f.record["failover-obstacle"]
 	needed := max(1, f.primary.Info.Int("min_sync_replicas"))
-	return (client.SyncNoSpare.In(why) || client.FewReplicas.In(why)) && int64(len(f.replicas)) == needed
+	lacksMember := client.SyncNoSpare.In(why) && !allServeAlone(f.servers()) // A pair only waits for its sentinels.
+	return (lacksMember || client.FewReplicas.In(why)) && int64(len(f.replicas)) == needed
 }
 
 // checkSetIsWhole fails while a replica that is eligible for strict mode's in-sync set has not joined it yet.
