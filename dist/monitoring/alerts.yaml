@@ -137,6 +137,14 @@ groups:
         annotations:
           summary: "{{ $labels.master_name }} could not be failed over"
           description: "A sentinel's page has the reason, as does valkey-cli --sentinel ADDRESS status."
+      - alert: ValkeyServingAlone
+        # A restart of the other server ends sooner.
+        expr: max by (job, master_name) (redis_sentinel_sync_alone) == 1
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.master_name }} runs on one server, so new writes are on one disk"
+          description: "Start the other server, or replace its machine. Do not stop the one that serves."
       - alert: ValkeyMemberMissing
         # The sentinels also miss a process that Prometheus has no target for.
         expr: >-

@@ -102,6 +102,7 @@ func addFleet(m *web.Metrics, f *fleet) {
 	lease, strict := r["sync-lease"]
 	if strict {
 		m.Flag("sentinel_sync_lease_held", "Whether the strict primary holds its lease.", lease == "held", named...)
+		m.Flag("sentinel_sync_alone", "Whether the in-sync set has one server.", f.isAlone(), named...)
 	}
 	for _, replica := range f.Replicas {
 		labels := []string{"master_name", f.name, "replica", replica.Address}

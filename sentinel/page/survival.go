@@ -2,6 +2,7 @@ package page
 
 import (
 	"fmt"
+	"strings"
 
 	"valkey/sentinel/warning"
 )
@@ -22,6 +23,9 @@ func (f *fleet) survival() answer {
 		return isUnknown.answer("", "Not known until the failover has ended.")
 	case f.followsOld():
 		return f.survivalOfOld()
+	case f.isAlone() && f.Primary.Health == up:
+		return isUnprotected.answer("writes are on one disk", f.Primary.Address+" serves alone, so new writes are on one "+
+			"disk. No failover is possible until the other server is in sync.")
 	case f.Record["paused-by"] != "":
 		return isPaused.answer(who+" would not fail over by itself", f.pause())
 	case !f.Possible:
@@ -44,6 +48,12 @@ func (f *fleet) survival() answer {
 		return isDegraded.answer("a replica or a sentinel is missing", "Still ready "+f.readiness())
 	}
 	return isHealthy.answer(who+" would survive "+loss, "Ready "+f.readiness())
+}
+
+// isAlone reports whether the in-sync set has one server, as sync-serve-alone allows.
+func (f *fleet) isAlone() bool {
+	members := f.Record["sync-members"]
+	return f.isStrict() && members != "" && !strings.Contains(members, ",")
 }
 
 func (f *fleet) readiness() string {

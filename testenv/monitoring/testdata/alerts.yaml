@@ -24,6 +24,9 @@ tests:
       - {series: 'redis_sentinel_failover_paused{job="v",instance="s1",master_name="paused"}', values: 1x11}
       - {series: 'redis_sentinel_failover_possible{job="v",instance="s1",master_name="one-cut-off"}', values: 0x11}
       - {series: 'redis_sentinel_failover_possible{job="v",instance="s2",master_name="one-cut-off"}', values: 1x11}
+      - {series: 'redis_sentinel_sync_alone{job="v",instance="s1",master_name="lone"}', values: 1x11}
+      - {series: 'redis_sentinel_sync_alone{job="v",instance="s1",master_name="restarting"}', values: 0x8 1x2}
+      - {series: 'redis_sentinel_sync_alone{job="v",instance="s1",master_name="pair"}', values: 0x11}
       - {series: 'redis_errors_total{job="v",instance="no-memory",err="OOM"}', values: 0+60x11}
       - {series: 'redis_errors_total{job="v",instance="no-replicas",err="NOREPLICAS"}', values: 0+60x11}
       - {series: 'redis_errors_total{job="v",instance="once",err="OOM"}', values: 0x5 1x5}
@@ -63,6 +66,7 @@ tests:
           - {labels: '{alertname="ValkeyMemoryNearlyFull",instance="full"}', value: 1}
           - {labels: '{alertname="ValkeyMemoryNearlyFull",instance="queues"}', value: 1}
           - {labels: '{alertname="ValkeyNoFailoverPossible",master_name="exposed"}', value: 1}
+          - {labels: '{alertname="ValkeyServingAlone",master_name="lone"}', value: 1}
           - {labels: '{alertname="ValkeyFailoverAtRisk",master_name="risky"}', value: 1}
           - {labels: '{alertname="ValkeyArchiveStale",instance="unarchived"}', value: 1}
           - {labels: '{alertname="ValkeyArchiveFaulty",instance="broken"}', value: 1}
