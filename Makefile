@@ -30,6 +30,7 @@ FOLDER    ?=
 ONLY      ?=
 STRICT    ?=
 EXACTLY_ONCE ?=
+PAIR      ?=
 SHARDS    ?=
 # Only the command line sets this: so common a name may mean something else in the environment.
 ARCHIVE   :=
@@ -275,13 +276,13 @@ bench: build ## Go benchmarks; the server under load, beside an empty one, VALKE
 
 # What a fleet runs: ours, or the programs in VALKEY=<folder>.
 FLEET := go run ./tools/fleet -bin $(if $(VALKEY),$(abspath $(VALKEY)),bin -http -shipped) $(if $(filter-out 0,$(STRICT)),-strict) \
-	$(if $(filter-out 0,$(EXACTLY_ONCE)),-exactly-once) $(if $(SHARDS),-shards $(SHARDS)) $(ARGS)
+	$(if $(filter-out 0,$(EXACTLY_ONCE)),-exactly-once) $(if $(filter-out 0,$(PAIR)),-pair) $(if $(SHARDS),-shards $(SHARDS)) $(ARGS)
 
 .PHONY: fleet-tool up down status failover-demo maintenance-demo crash-demo
 fleet-tool:
 	@go build -v -o /dev/null ./tools/fleet $(PROGRESS)
 # STRICT=1 gives strict mode alone, with quick detection. ARCHIVE=<folder or s3://bucket/prefix> adds an archive to that.
-up: $(if $(VALKEY),,build) fleet-tool ## start a fleet here, in .fleet/ (EXACTLY_ONCE=1, STRICT=1, SHARDS=3, ARCHIVE=<folder>)
+up: $(if $(VALKEY),,build) fleet-tool ## start a fleet here, in .fleet/ (EXACTLY_ONCE=1, STRICT=1, PAIR=1, SHARDS=3, ARCHIVE=<folder>)
 	@$(FLEET) -archive '$(ARCHIVE)' up
 status: ## say who is what in the fleet
 	@$(FLEET) status
