@@ -1,4 +1,5 @@
 # Three or more machines, each with a data server and a sentinel. The first is the primary when the fleet is new.
+# With valkey_tie_breaker: true, one host of three gets only a sentinel.
 # roles/valkey/defaults/main.yaml lists all variables.
 valkey:
   hosts:

@@ -71,6 +71,8 @@ type site struct {
 	playbook     string
 	// named makes the inventory give each host its name as valkey_address.
 	named bool
+	// tieBreaker is the id of the host that has valkey_tie_breaker, if any.
+	tieBreaker string
 	// password, sentinelPassword and tls are what clients use. The passwords differ from vars after a manual rotation.
 	password, sentinelPassword string
 	tls                        *tls.Config
@@ -150,6 +152,9 @@ func (s *site) play(args ...string) (out string, err error) {
 		inventory += fmt.Sprintf("vm-%.6s ansible_host=%s ansible_user=root", h.id, h.address)
 		if s.named {
 			inventory += " valkey_address=" + h.name()
+		}
+		if h.id == s.tieBreaker {
+			inventory += " valkey_tie_breaker=true"
 		}
 		inventory += "\n"
 	}

@@ -12,7 +12,10 @@ valkey_sentinel_password: "{{ valkey_password }}"
 # AOF, a recovery time, restarts without a pause, and a front port on each machine.
 valkey_exactly_once: false
 # Strict mode, in which no acknowledged write is lost.
-valkey_strict: "{{ valkey_exactly_once | bool }}"
+valkey_strict: "{{ valkey_exactly_once | bool or valkey_pair | bool }}"
+# Set it in the inventory for one host of three, which then runs only a sentinel. The other two are a pair in strict
+# mode, and either goes on alone if the other fails.
+valkey_tie_breaker: false
 # The number of shards. More than one needs valkey_strict and cluster clients. The group is cut in its order into equal
 # parts of three or more machines, and only the first part runs sentinels.
 valkey_shards: 1

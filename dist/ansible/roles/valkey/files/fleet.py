@@ -121,9 +121,12 @@ class Fleet:
             raise Failure(f"a new machine needs a primary to follow, and the fleet's current passwords: {failure}"
                           "A new fleet is made only if no machine has settings or data.") from None
 
+    def forget_retired(self):
+        return self.changes("forget-retired", "--servers", self.endpoints("server"))
+
     def wait_healthy(self):
         """Tells whether the sentinels first had to forget dead machines that have left the inventory."""
-        forgot = self.changes("forget-retired", "--servers", self.endpoints("server"))
+        forgot = self.forget_retired()
         self.task("wait-healthy", "--servers", self.endpoints("server"))
         return forgot
 

@@ -180,10 +180,10 @@ class Move:
         if not self.source:
             return
         self.record[RECORDED] = self.wanted
-        server, sentinel = self.files["server"], self.files["sentinel"]
+        server, sentinel = self.files.get("server"), self.files["sentinel"]
         if not sentinel.exists:
             sentinel.set(self.key, list(self.source))
-        if server.exists:
+        if server is None or server.exists:
             return
         if self.names_user:  # A server without a password refuses AUTH, unless that names the user.
             server.set("primaryuser", ["default"])

@@ -13,6 +13,7 @@ import sys
 
 import archiver
 import conffile
+import pair
 import restarts
 from addresses import is_name, resolve
 from backups import Backups
@@ -21,6 +22,7 @@ from fleet import Fleet, Refused, keep_cli
 from frontport import RECOVERY_TIME, FrontPort, wait_options
 from move import ANNOUNCED, HIDDEN, Move
 from packages import apt_install, install_packages, query_packages, refuse_downgrade, refuse_other_systems
+from pair import ALONE
 from shards import Shards
 from system import Failure, digest, is_running, run, take_step
 from tlsfolder import TLSFolder
@@ -31,7 +33,7 @@ FOLDERS = {"server": "/var/lib/valkey", "sentinel": "/var/lib/valkey-sentinel"}
 NEW_PASSWORDS = {"server": "VALKEYCLI_NEW_AUTH", "sentinel": "VALKEYCLI_NEW_SENTINEL_AUTH"}
 # Only a running server can change these safely: one that starts with a new appendonly is empty, and strict mode has
 # an order.
-LIVE_ONLY = {"appendonly", "min-sync-replicas"}
+LIVE_ONLY = {"appendonly", "min-sync-replicas", ALONE}
 # Among the settings, but in no file: a digest of the TLS files, so that new ones are loaded.
 CERTIFICATES = "(certificates)"
 # Releases up to 0.4.0 do not start with this line. So it is set on a running sentinel that knows it, and leaves the
@@ -80,7 +82,9 @@ class Node:
         shards = cut_into_shards(str(wanted["name"]), wanted["machines"], int(wanted["shards"]))
         self.name = next(name for name, hosts in shards.items() if wanted["host"] in hosts)
         sentinel_hosts = shards[str(wanted["name"])]
-        self.services = list(FILES) if wanted["host"] in sentinel_hosts else ["server"]
+        server_hosts = [host for host in shards[self.name] if host not in wanted.get("tie_breakers", [])]
+        self.has_server = wanted["host"] in server_hosts
+        self.services = ["server"] * self.has_server + ["sentinel"] * (wanted["host"] in sentinel_hosts)
         self.packages = ["valkey-tools"] + [f"valkey-{service}" for service in self.services]
         addresses = {host: resolve(host, name) for host, name in wanted["addresses"].items()}
         self.address = addresses[wanted["host"]]
@@ -96,20 +100,23 @@ class Node:
         if os.path.exists(RECORD) and any(file.exists for file in self.files.values()):
             with open(RECORD, encoding="utf-8") as file:
                 self.record = json.load(file)
+        # The service whose record tells how this machine was set up.
+        self.recorded = "server" if self.record["server"] else "sentinel"
         self.announced = self.address if self.keeps_address() else self.names.get(self.address, self.address)
         self.quorum_key = f"sentinel monitor {self.name}"
         self.settings = self.wanted_settings(quorum=len(sentinel_hosts) // 2 + 1)
         current = {service: self.passwords_in_use(service)[0] for service in FILES}
-        self.fleet = Fleet(self.name, [addresses[host] for host in shards[self.name]],
+        self.fleet = Fleet(self.name, [addresses[host] for host in server_hosts],
                            [addresses[host] for host in sentinel_hosts], self.address, self.ports, current,
                            wanted["tls"], int(wanted["wait_seconds"]))
         self.move = Move(self.fleet, self.files, self.record, wanted.get("move_from"), by_name=bool(self.names))
         self.move.defer(self.settings["server"])
         self.shards = Shards(self.fleet, list(shards), wanted["shards_confirm"])
         # Backups and archives cover all shards, so the machines of the first one suffice.
-        self.backups = Backups(self.fleet, **wanted.get("backup", {}) if self.shards.is_first() else {})
+        keeps_copies = self.shards.is_first() and self.has_server
+        self.backups = Backups(self.fleet, **wanted.get("backup", {}) if keeps_copies else {})
         self.archiver = archiver.Archiver(self.fleet, self.settings["server"].get(CERTIFICATES, ""),
-                                          **wanted.get("archive", {}) if self.shards.is_first() else {})
+                                          **wanted.get("archive", {}) if keeps_copies else {})
 
     def lacks_its_name(self, service):
         key = {"server": "replica-announce-ip", "sentinel": "sentinel announce-ip"}[service]
@@ -117,7 +124,7 @@ class Node:
 
     def keeps_address(self):
         """Running sentinels keep the spelling under which they have met a machine."""
-        return self.lacks_its_name("server") and not self.wanted["stop_all"]
+        return self.lacks_its_name(self.recorded) and not self.wanted["stop_all"]
 
     def wanted_settings(self, quorum):
         shared = {"bind": f"127.0.0.1 {self.address}"}
@@ -148,16 +155,25 @@ class Node:
 
     def pending(self, service):
         """Returns the settings whose variables have changed; the value of one that was removed is None."""
+        if service == "server" and not self.has_server:
+            return {}
         wanted, applied = self.settings[service], self.record[service]
         return {key: wanted.get(key) for key in {**applied, **wanted} if wanted.get(key) != applied.get(key)}
 
+    def server_directive(self, key):
+        return self.files["server"].get(key) if self.has_server else []
+
+    def loses_server(self):
+        """Tells whether this machine has run a server, and is to be a tie-breaker."""
+        return not self.has_server and bool(self.record["server"])
+
     def passwords_in_use(self, service):
         """Returns those with which this machine logs in to a service. They differ during a rotation."""
-        server, sentinel = self.files["server"], self.files.get("sentinel")
+        of_server, sentinel = self.server_directive("primaryauth"), self.files.get("sentinel")
         if sentinel is None:
-            found = server.get("primaryauth") if service == "server" else []
+            found = of_server if service == "server" else []
         elif service == "server":
-            found = server.get("primaryauth") + sentinel.get(f"sentinel auth-pass {self.name}")
+            found = of_server + sentinel.get(f"sentinel auth-pass {self.name}")
         else:
             found = sentinel.get("sentinel sentinel-pass") or sentinel.get("requirepass")
         return [password for password in found if password] or [self.passwords[service]]
@@ -201,11 +217,19 @@ class Node:
             if value != self.identity[variable]:
                 raise Failure(f"{variable} is {value} in this fleet, and cannot be changed")
         if not self.wanted.get("allow_downgrade"):
-            refuse_downgrade(query_packages("${Version}", "valkey-server"), self.wanted["version"])
-        switches_tls = ("tls-port" in self.record["server"]) != self.wanted["tls"]
-        if switches_tls and is_running("server") and not self.wanted["stop_all"]:
+            refuse_downgrade(query_packages("${Version}", f"valkey-{self.services[0]}"), self.wanted["version"])
+        switches_tls = ("tls-port" in self.record[self.recorded]) != self.wanted["tls"]
+        if switches_tls and is_running(self.recorded) and not self.wanted["stop_all"]:
             raise Failure("servers with and without TLS cannot talk, so a change of valkey_tls stops the whole fleet. "
                           "Allow that with -e valkey_stop_all=true")
+        pending = {} if self.new else self.pending("server")
+        becomes_pair = self.loses_server() or pending.get(ALONE) == "yes"
+        if becomes_pair and (self.outdated() or self.wanted["stop_all"]):
+            raise Failure("a running fleet becomes a pair only in a run without new packages and valkey_stop_all: "
+                          f"run the playbook without valkey_tie_breaker and {ALONE} first")
+        if self.record["server"].get(ALONE) == "yes" and pending.get("min-sync-replicas") == "0":
+            raise Failure("without valkey_tie_breaker the fleet would also leave strict mode: set valkey_strict. "
+                          "If that is wanted, remove it in a later run")
         self.move.refuse_unsafe()
         if self.move.following and not self.new and any(map(self.password_changed, self.services)):
             raise Failure("the passwords cannot change while the fleet follows the old server: run fleet cut-over first")
@@ -226,25 +250,26 @@ class Node:
             changes += [f"{service}: change the password" for service in passwords if service in stale]
         changes += ["change the front port"] * self.front_differs() + ["change the backups"] * self.backups.differ()
         changes += ["change the pause before a restart"] * restarts.differ(self.wanted.get("exactly_once"))
+        changes += ["remove the server"] * self.loses_server()
         changes += ["form and balance the shards"] * self.shards_differ()
         is_unconfirmed = self.record.get("archive", {}) != self.archiver.state()
         archive = self.archiver.differs() or is_unconfirmed and not self.move.following
         changes += ["change the archive"] * archive + ["end the move"] * self.move.is_ending()
         return {
             "host": self.wanted["host"], "services": self.services, "archive": archive, "ends_move": self.move.is_ending(),
-            "hidden": HIDDEN in self.record,
+            "hidden": HIDDEN in self.record, "loses_server": self.loses_server(),
             "new": self.new, "stopped": bool(stopped), "outdated": self.outdated(), "changes": changes,
             "blank": not has_data(FOLDERS["server"]) and not any(file.exists for file in self.files.values()),
             "settings": [] if self.new else list(self.pending("server")), "passwords": bool(passwords) and not self.new,
             "warnings": list(self.warnings(rotated=[service for service in stale if service not in passwords])),
-            "replica": bool(self.files["server"].get("replicaof")), "example": self.example(),
+            "replica": bool(self.server_directive("replicaof")), "example": self.example() if self.has_server else {},
         }
 
     def has_left_strict_mode(self):
         """Tells whether an operator has switched the mode off, as to run on one server, although the variables want it."""
         key = "min-sync-replicas"
         applied = self.settings["server"][key] != "0" and key not in self.pending("server")
-        return applied and self.files["server"].get(key) in ([], ["0"])
+        return self.has_server and applied and self.files["server"].get(key) in ([], ["0"])
 
     def warnings(self, rotated):
         if self.archiver.place and (self.move.following or self.new and self.move.wanted):
@@ -297,6 +322,8 @@ class Node:
             raise Failure("valkey_archive needs packages newer than release 0.7.0")
         if self.move.wanted and not self.package_has("valkey-tools", archiver.PROGRAM):  # They came in one release.
             raise Failure("valkey_move_from needs packages newer than release 0.7.0: end the move before a downgrade")
+        if self.has_server and self.settings["server"].get(ALONE) == "yes" and (self.outdated() or self.new):
+            pair.check_package(self.wanted["packages"])
         keep_cli(f"{self.wanted['packages']}/valkey-tools.deb" if self.outdated() or self.new else None)
         if self.wanted["cluster"]:
             self.shards.check_release()
@@ -348,7 +375,8 @@ class Node:
         return {"changed": True}
 
     def tls_folder(self):
-        return TLSFolder(os.path.dirname(CERT), "valkey", self.certificates, self.record["server"].get(CERTIFICATES))
+        return TLSFolder(os.path.dirname(CERT), "valkey", self.certificates,
+                         self.record[self.recorded].get(CERTIFICATES))
 
     def install_certificates(self):
         return {"changed": self.tls_folder().install()}
@@ -434,7 +462,7 @@ class Node:
                     self.edit(file, each, value)
                 self.note(service, key, value)
             edited += [file] * bool(pending)
-        if not self.files["server"].exists:
+        if self.has_server and not self.files["server"].exists:
             self.follow_example(json.load(sys.stdin))
         self.move.complete_new_files()
         # After an interruption, no new file may lack its record, and no record may claim an edit that was not made.
@@ -484,24 +512,38 @@ class Node:
             self.fleet.task("config", "set", key, value)
         return {"changed": differs}
 
+    def switch_alone(self):
+        value = self.settings["server"].get(ALONE)
+        changed = pair.switch(self.fleet, value or "no")
+        self.note("server", ALONE, value)
+        self.save_record()
+        return {"changed": changed}
+
+    def remove_server(self):
+        pair.remove_server(self.fleet, FILES["server"])
+        self.record["server"] = {}
+        self.record.pop(HIDDEN, None)
+        self.save_record()
+        return {"changed": True}
+
     def configure(self, role):
         """Changes what a running server can change, and names the services that need a restart for the rest."""
-        primary = self.fleet.is_primary()
+        primary = self.has_server and self.fleet.is_primary()
         if primary and role == "replica":
             return {"changed": False}
         changed, outdated, pending = False, self.outdated(), self.pending("server")
         later = ["immutable", "protected"] + ["Unknown option"] * (outdated or "loadmodule" in pending)
         for key, value in pending.items():
-            if value is None or key in ("loadmodule", CERTIFICATES):
+            if value is None or key in ("loadmodule", CERTIFICATES, ALONE):
                 continue
             try:
                 changed |= self.set_live(key, value)
             except Refused as error:
                 if not any(word in str(error) for word in later):
                     raise
-        restart = [service for service in self.services if outdated or self.pending(service)]
+        restart = [service for service in self.services if outdated or self.pending(service).keys() - {ALONE}]
         return {"changed": changed, "host": self.wanted["host"], "primary": primary, "restart": restart,
-                "serves": not self.move.lacks_copy()}
+                "serves": not self.move.lacks_copy(), "has_server": self.has_server}
 
     def shards_differ(self):
         leads = self.wanted["cluster"] and self.wanted["host"] == self.wanted["machines"][0]
@@ -540,7 +582,7 @@ class Node:
         isolates = undecided and self.fleet.ask("sentinel", "SENTINEL", "CONFIG", "GET", option)
         if isolates:
             self.switch_on(ISOLATION)
-        sets_aside = SET_ASIDE not in self.record["server"] and self.config("GET", SET_ASIDE)
+        sets_aside = self.has_server and SET_ASIDE not in self.record["server"] and self.config("GET", SET_ASIDE)
         if sets_aside:
             self.set_live(SET_ASIDE, "yes")
         if self.move.following:  # After go-back, the next cut-over's run has to apply the deferred settings again.
@@ -580,7 +622,7 @@ class Node:
     def front_environment(self):
         """Returns the file that the front port's unit reads, which is empty if none is wanted."""
         front = self.wanted.get("front", {"port": 0})
-        if int(front["port"]) == 0:
+        if int(front["port"]) == 0 or not self.has_server:
             return ""
         wait = wait_options(self.wanted["primary"])
         options = ["--keep-sessions", "--sentinels", self.fleet.endpoints("sentinel"), "--port", front["port"],
@@ -629,7 +671,8 @@ STEPS = {"survey": Node.survey, "install": Node.install, "prepare": Node.prepare
          "settle": Node.settle, "balance": Node.balance, "front": Node.front, "backups": Node.schedule_backups,
          "archiver": Node.run_archiver, "archive": Node.confirm_archive, "try-install": Node.try_install,
          "certificates": Node.install_certificates, "access": Node.access, "check-old-server": Node.check_old_server,
-         "announce": Node.announce, "end-move": Node.end_move}
+         "announce": Node.announce, "end-move": Node.end_move, "alone": Node.switch_alone,
+         "remove-server": Node.remove_server}
 
 
 if __name__ == "__main__":

@@ -27,7 +27,7 @@
   ansible.builtin.command: "{{ valkey_node }} check-old-server"
   register: valkey_old_server
   changed_when: false
-  when: valkey_moves | bool and valkey_founds | bool
+  when: valkey_moves | bool and valkey_founds | bool and inventory_hostname not in valkey_tie_breakers
 
 - name: Warn of what may hinder the move
   ansible.builtin.debug:
@@ -87,12 +87,24 @@
   ansible.builtin.set_fact:
     valkey_due: "{{ valkey_configured.stdout | from_json }}"
 
+- name: Let a server go on alone, or end that
+  ansible.builtin.include_tasks: step.yaml
+  vars: {valkey_step_name: alone}
+  loop: "{{ valkey_surveys | selectattr('settings', 'contains', 'sync-serve-alone') | map(attribute='host') | list }}"
+  loop_control: {loop_var: valkey_turn}
+
+- name: Remove the server of a machine that becomes a tie-breaker
+  ansible.builtin.include_tasks: step.yaml
+  vars: {valkey_step_name: remove-server}
+  loop: "{{ valkey_surveys | selectattr('loses_server') | map(attribute='host') | list }}"
+  loop_control: {loop_var: valkey_turn}
+
 # Every host runs every turn, and all but one skip it: that keeps the turns in order.
 - name: Restart one machine at a time, first those that lack the old server's data, and the primary's last
   ansible.builtin.include_tasks: turn.yaml
   loop: >-
     {{ ansible_play_batch | map('extract', hostvars, 'valkey_due') | selectattr('restart')
-       | sort(attribute='serves,primary') | map(attribute='host') | list }}
+       | sort(attribute='serves,primary,has_server') | map(attribute='host') | list }}
   loop_control: {loop_var: valkey_turn}
 
 - name: Hide the servers, if that had to wait for newer sentinels

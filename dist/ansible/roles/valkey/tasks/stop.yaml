@@ -4,3 +4,4 @@
 
 - name: Stop all servers
   ansible.builtin.systemd: {name: valkey-server, state: stopped}
+  when: "'valkey-server' in valkey_services"

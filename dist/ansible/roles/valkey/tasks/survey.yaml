@@ -13,7 +13,24 @@
       {{ valkey_config | combine(valkey_primary_config) | dict2items | selectattr('value', 'match', '(?i)(0|no|false)$')
          | map(attribute='key') | map('lower') | intersect(needed)
          + ([] if valkey_strict | bool else ['valkey_strict']) + ([] if valkey_front_port | int else ['valkey_front_port']) }}
+    against_pair: >-
+      {%- set found = [] if valkey_strict | bool else ['valkey_strict'] -%}
+      {%- for key, value in valkey_config.items() if key | lower in valkey_pair_values -%}
+      {%- set _ = found.extend([] if value | string | lower in valkey_pair_values[key | lower] else [key]) -%}
+      {%- endfor -%}
+      {{ found }}
   loop:
+    - about: tie-breaker with shards
+      holds: "{{ not valkey_pair | bool or valkey_shards | int == 1 and not valkey_cluster | bool }}"
+      otherwise: valkey_tie_breaker works neither with valkey_shards nor with valkey_cluster. A shard needs three servers.
+    - about: tie-breaker
+      holds: "{{ not valkey_pair | bool or valkey_data_machines | length == 2 }}"
+      otherwise: >-
+        valkey_tie_breaker must leave exactly two machines with a server, and leaves {{ valkey_data_machines | length }}.
+        Set it for one host of three.
+    - about: settings of a pair
+      holds: "{{ not valkey_pair | bool or against_pair | length == 0 }}"
+      otherwise: These settings keep a server of a pair from going on alone, so remove them - {{ against_pair | join(', ') }}
     - about: exactly once with shards
       holds: "{{ not valkey_exactly_once | bool or valkey_shards | int == 1 }}"
       otherwise: >-

@@ -4,6 +4,14 @@ valkey_debs: /var/cache/valkey-ansible
 valkey_server_debs: "{{ query('ansible.builtin.fileglob', valkey_packages ~ '/valkey-server_*.deb') }}"
 valkey_debs_version: "{{ (valkey_server_debs | first | basename).split('_')[1] }}"
 valkey_machines: "{{ groups[valkey_group] | default([]) }}"
+valkey_tie_breakers: >-
+  {%- set hosts = [] -%}
+  {%- for host in valkey_machines if hostvars[host].valkey_tie_breaker | default(false) | bool -%}
+  {%- set _ = hosts.append(host) -%}
+  {%- endfor -%}
+  {{ hosts }}
+valkey_data_machines: "{{ valkey_machines | reject('in', valkey_tie_breakers) | list }}"
+valkey_pair: "{{ valkey_tie_breakers | length > 0 }}"
 valkey_addresses: >-
   {%- set addresses = {} -%}
   {%- for host in valkey_machines -%}
@@ -19,12 +27,13 @@ valkey_blank: >-
      | selectattr('valkey_found.blank') | map(attribute='inventory_hostname') | list }}
 valkey_moves: "{{ valkey_move_from | default('', true) != '' }}"
 # In a move, the old server is the primary, so all machines start alike.
-valkey_founds: "{{ (inventory_hostname == valkey_machines[0] or valkey_moves | bool) and valkey_blank == valkey_machines }}"
+valkey_founds: "{{ (inventory_hostname == valkey_data_machines[0] or valkey_moves | bool) and valkey_blank == valkey_machines }}"
 
 # A new server takes the settings that were changed at run time from the primary, or else from a replica.
 valkey_example: >-
   {{ valkey_machines | map('extract', hostvars) | selectattr('valkey_found', 'defined') | map(attribute='valkey_found')
-     | rejectattr('new') | sort(attribute='replica') | map(attribute='example') | first | default({}) }}
+     | rejectattr('new') | selectattr('services', 'contains', 'server') | sort(attribute='replica')
+     | map(attribute='example') | first | default({}) }}
 
 valkey_point_in_time_settings:
   aof-timestamp-enabled: true
@@ -47,6 +56,14 @@ valkey_server_settings:
   min-replicas-to-write: "{{ 0 if valkey_strict | bool else 1 }}"
   min-replicas-max-lag: 3
   loadmodule: "{{ valkey_modules }}"
+
+# The only values that valkey_config may give these directives in a pair.
+valkey_pair_values:
+  sync-serve-alone: ["yes", "true"]
+  appendonly: ["yes", "true"]
+  min-sync-replicas: ["1"]
+  min-replicas-to-write: ["0"]
+  min-slaves-to-write: ["0"]
 
 valkey_primary_settings:
   down-after-milliseconds: 5000
@@ -87,6 +104,7 @@ valkey_wanted:
     command: "{{ valkey_backup_command }}"
   name: "{{ valkey_primary_name }}"
   machines: "{{ valkey_machines }}"
+  tie_breakers: "{{ valkey_tie_breakers }}"
   shards: "{{ valkey_shards }}"
   cluster: "{{ valkey_cluster | bool }}"
   shards_confirm: "{{ valkey_shards_confirm | bool }}"
@@ -104,6 +122,7 @@ valkey_wanted:
   server: >-
     {{ valkey_server_settings
        | combine(valkey_exactly_once_settings.server if valkey_exactly_once | bool else {})
+       | combine({'sync-serve-alone': true} if valkey_pair | bool else {})
        | combine({'replicate-acl': true} if valkey_replicate_acl | bool else {})
        | combine(valkey_tls_settings | combine({'tls-port': valkey_port}) if valkey_tls | bool else {})
        | combine(valkey_point_in_time_settings if valkey_point_in_time_seconds | int > 0 else {})
