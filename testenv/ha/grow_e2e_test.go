@@ -161,6 +161,12 @@ func (op *operator) convertUnderLoad() {
 
 // rollServers runs the task rolling, and calls visit for each machine's server when the task reaches that machine.
 func (op *operator) rollServers(visit func(*ha.Node)) {
+	op.rollMachines(func(host string) {
+		visit(op.Servers[slices.IndexFunc(op.Servers, func(n *ha.Node) bool { return strings.HasPrefix(n.Addr, host) })])
+	})
+}
+
+func (op *operator) rollMachines(visit func(host string)) {
 	c := op.command("rolling", "--exec", `echo "visit {host}" && read done`)
 	in, err := c.StdinPipe()
 	op.check(err)
@@ -171,7 +177,7 @@ func (op *operator) rollServers(visit func(*ha.Node)) {
 	for lines := bufio.NewScanner(out); lines.Scan(); {
 		op.t.Log(lines.Text())
 		if host, found := strings.CutPrefix(lines.Text(), "visit "); found {
-			visit(op.Servers[slices.IndexFunc(op.Servers, func(n *ha.Node) bool { return strings.HasPrefix(n.Addr, host) })])
+			visit(host)
 			fmt.Fprintln(in)
 		}
 	}

@@ -236,6 +236,7 @@ var testedElsewhere = map[string]sections{
 		"move.md#go-back":               1,
 		"migration.md#into-a-new-fleet": 0,
 	},
+	"testenv/ha.TestThreeCopiesBecomeTwoAndThreeAgain":         {"tasks.md#from-three-copies-to-two": 3},
 	"testenv/ha.TestAbandonAMove":                              {"move.md#abandon-the-move": 0},
 	"testenv/ha.TestTheOldServerStaysOutAfterTheMove":          {"move.md#end-the-move": 0},
 	"testenv/ha.TestCheckJudgesTheCutOverWhileTheFleetFollows": {"tasks.md#rehearse-a-move": 0},
