@@ -26,6 +26,13 @@ func (x *rehearsed) addPair(ctx context.Context, d *directory) error {
 	if !isAlone && !sentinels.MayServeAlone(f.record) && !strings.Contains(f.record["warnings"], sentinels.ServeAlone) {
 		return nil
 	}
+	answering := those(f.servers(), func(n *remote.Node) bool {
+		err := n.Refresh()
+		if err != nil {
+			x.addUntried(fmt.Sprintf("%s: whether it may serve alone (%v)", n.Target.Address(), err))
+		}
+		return err == nil
+	})
 	if isAlone {
 		x.addGap(&gap{
 			problem: f.record["sync-members"] + " serves alone, so new writes are on one disk",
@@ -38,18 +45,15 @@ func (x *rehearsed) addPair(ctx context.Context, d *directory) error {
 			code: string(client.OlderMembers),
 		})
 	}
-	for _, n := range f.servers() {
-		x.addPairSettings(n, len(f.replicas) <= 1)
+	if slices.ContainsFunc(answering, servesAlone) {
+		for _, n := range answering {
+			x.addPairSettings(n, len(f.replicas) <= 1)
+		}
 	}
-	f.dropRetired()
 	return x.addTieBreaker(ctx, d, f)
 }
 
 func (x *rehearsed) addPairSettings(n *remote.Node, isOneOfTwo bool) {
-	if err := n.Refresh(); err != nil {
-		x.addUntried(fmt.Sprintf("%s: whether it may serve alone (%v)", n.Target.Address(), err))
-		return
-	}
 	if !servesAlone(n) {
 		x.addGap(&gap{
 			problem: fmt.Sprintf("%s lacks %s, which another server has", n, sentinels.ServeAlone),

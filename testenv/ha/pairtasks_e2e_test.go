@@ -5,7 +5,6 @@ package ha_test
 import (
 	"cmp"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -286,25 +285,18 @@ func TestArchiveAndRestoreWhileAlone(t *testing.T) {
 	}
 }
 
-// TestRestoreLeavesOutTheFullReplicaOfAPair checks that the task reports the success that the sentinels bring about.
-func TestRestoreLeavesOutTheFullReplicaOfAPair(t *testing.T) {
+// TestRestoreLeavesOutTheReplicaOfAPair keeps the replica from its full sync, so the primary goes on alone.
+func TestRestoreLeavesOutTheReplicaOfAPair(t *testing.T) {
 	t.Parallel()
-	source := testenv.Ours.StartIn(t, t.TempDir())
-	dump := filepath.Join(t.TempDir(), "large.rdb")
-	source.Client(t).Do("SET", "large", noise(12<<20))
-	_, port, _ := strings.Cut(source.Addr, ":")
-	disk := testenv.SmallDisk(t, "8m")
-	op := newOperator(t, ha.Options{Strict: true, Pair: true}, func(f *ha.Fleet, n *ha.Node, conf string) string {
-		if n == f.Servers[1] {
-			conf += "dir " + disk + "\n"
-		}
-		return conf
-	})
-	op.check(exec.Command(op.cli, "-p", port, "--rdb", dump).Run())
-	op.succeeds("wait-healthy")
-	op.prints(op.Servers[1].Addr+" is left out", "restore", dump, "--yes", "--no-save")
-	holds(t, op.Servers[0], "1", "EXISTS", "large")
-	says(t, op.Servers[0], "OK", "SET", "later", 1)
+	op := operatePair(t, ha.Options{})
+	primary := op.Settle(t)
+	op.ask(primary, "SET", "order", "saved")
+	op.succeeds("backup", "b.rdb")
+	op.ask(primary, "SET", "order", "mistaken")
+	op.ask(primary, "ACL", "SETUSER", "default", "-psync", "-sync")
+	op.prints(op.Servers[1].Addr+" is left out", "restore", "b.rdb", "--yes", "--no-save", "--timeout", "15")
+	holds(t, primary, "saved", "GET", "order")
+	says(t, primary, "OK", "SET", "later", 1)
 }
 
 func TestMoveFromAStockPair(t *testing.T) {
