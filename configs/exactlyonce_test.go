@@ -79,7 +79,7 @@ func TestExactlyOnceIsTheSameEverywhere(t *testing.T) {
 	wantRepeated(t, roleVariables, "| combine(valkey_exactly_once_settings.server"+ifSwitchedOn)
 	wantRepeated(t, roleVariables, "| combine(valkey_exactly_once_settings.primary"+ifSwitchedOn)
 	wantRepeated(t, roleDefaults, "\nvalkey_front_port: {{ 6400"+ifSwitchedOn)
-	wantRepeated(t, roleDefaults, "\nvalkey_strict: {{ valkey_exactly_once | bool }}\n")
+	wantRepeated(t, roleDefaults, "\nvalkey_strict: {{ valkey_exactly_once | bool or valkey_pair | bool }}\n")
 
 	variable, options := shippedFrontOptions(t)
 	wantRepeated(t, "valkey-sentinel-front@.service", " $"+variable+" ")

@@ -116,7 +116,7 @@ func TestChartsFrontPortHasExactlyOnce(t *testing.T) {
 const printRoleFront = `
 import shlex, fleet, node
 n = object.__new__(node.Node)
-n.address = "127.0.0.1"
+n.address, n.has_server = "127.0.0.1", True
 n.fleet = fleet.Fleet("mymaster", [n.address], [n.address], n.address, {"sentinel": 26379}, {"sentinel": ""}, False, 0)
 n.wanted = {"front": {"port": 6400, "options": ""},
             "primary": {"down-after-milliseconds": 5000, node.RECOVERY_TIME: 1500}}

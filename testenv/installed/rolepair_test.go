@@ -21,8 +21,8 @@ func (s *site) wantPair() {
 			h.want("ls /usr/bin/valkey-server /etc/valkey/valkey.conf 2>/dev/null | wc -l", "0")
 			continue
 		}
-		wantTexts(s.t, s.ask(h, "config", "get", "sync-serve-alone", "appendonly", "min-*"), "sync-serve-alone yes",
-			"appendonly yes", "min-sync-replicas 1", "min-replicas-to-write 0")
+		wantTexts(s.t, s.ask(h, "config", "get", "sync-serve-alone", "appendonly", "min-*", "min-sync-replicas"),
+			"sync-serve-alone yes", "appendonly yes", "min-sync-replicas 1", "min-replicas-to-write 0")
 	}
 	s.wantOnAll("num-slaves 1", "sentinel", "master", "mymaster")
 	s.task("check")
@@ -71,7 +71,8 @@ func TestRoleRunsAPair(t *testing.T) {
 		fresh, lost := s.boot(), s.hosts[i]
 		docker(t, "kill", lost.id)
 		l.check("the loss of a machine")
-		if s.hosts[i] = fresh; lost.id == s.tieBreaker {
+		s.hosts[i] = fresh
+		if lost.id == s.tieBreaker {
 			s.tieBreaker = fresh.id
 		}
 		s.apply("a new machine", true)
