@@ -67,7 +67,7 @@ class Move:
 
     def defer(self, settings):
         """Takes what cut-over will set as both wanted and applied, so that other values wait until after that task."""
-        if not self.following:
+        if not self.following or "server" not in self.files:  # A tie-breaker's record must show no server.
             return
         for known in settings, self.record["server"]:
             for key, value in CUT_OVER.items():
