@@ -80,7 +80,7 @@ func (c *change) checkSentinelsKnowAlone() error {
 // doubtReplicasInPair asks before a min-replicas-to-write that would stop a lone server.
 func (c *change) doubtReplicasInPair(needed int64) {
 	if needed > 0 && c.fleet.mayRunAlone() && len(c.fleet.replicas) == 1 {
-		c.doubts = append(c.doubts, fmt.Sprintf("with %s %d, either server takes no writes without the other", c.name, needed))
+		c.doubts = append(c.doubts, fmt.Sprintf("with %s %d, a server takes no writes without the other", c.name, needed))
 	}
 }
 
