@@ -144,18 +144,12 @@ func TestLoneServerKeepsItsIDThroughARewrite(t *testing.T) {
 // later takes the way back that docs/reference/pair.md gives.
 func TestPairAndTheLastRelease(t *testing.T) {
 	t.Parallel()
-	older := os.Getenv("FROM")
-	if older == "" {
-		t.Skip("SKIPPED: no earlier release here; name its folder with FROM=<folder>, see make last-release")
-	}
+	older := releaseWithoutPairs(t)
 	f := pairFleet{strictFleet{ha.Prepare(t, ha.Options{Strict: true, Pair: true}), t}}
 	sentinel, tieBreaker := f.Sentinels[0], f.Sentinels[2]
 	tieBreaker.Program = filepath.Join(older, "valkey-sentinel")
 	f.Launch(t)
 	primary, replica := f.roles()
-	if !strings.Contains(f.ask(tieBreaker, "SENTINEL", "QUORUM", "STATUS"), "ledger-level 3") {
-		t.Skip("SKIPPED: the release in FROM knows sync-serve-alone")
-	}
 	says(t, sentinel, "sync-serve-alone has no effect", "SENTINEL", "CKQUORUM", ha.Name)
 	f.Crash(t, replica)
 	says(t, sentinel, "[sync-stalled]", "SENTINEL", "CKQUORUM", ha.Name)
