@@ -94,9 +94,10 @@ func TestOnlyAcknowledgedWritesEndAnOutage(t *testing.T) {
 	}
 }
 
-// allFaults returns the faults of a strict cluster, which include those of a single fleet.
+// allFaults returns the faults of a strict cluster, which include those of a single fleet, and of a pair.
 func allFaults() []fault {
-	return (&shardedFleet{sentinelFleet: &sentinelFleet{trial: &trial{}}}).faults()
+	single := &sentinelFleet{trial: &trial{}}
+	return append((&shardedFleet{sentinelFleet: single}).faults(), (&pairFleet{sentinelFleet: single}).faults()...)
 }
 
 func TestEveryFaultIsDocumented(t *testing.T) {
@@ -112,7 +113,7 @@ func TestEveryFaultIsDocumented(t *testing.T) {
 }
 
 func TestListedFaultsExist(t *testing.T) {
-	if _, err := choose(allFaults(), strings.Join(slices.Concat(keepReplies, onlyPauses), ",")); err != nil {
+	if _, err := choose(allFaults(), strings.Join(slices.Concat(keepReplies, onlyPauses, wiping), ",")); err != nil {
 		t.Error(err)
 	}
 }

@@ -28,7 +28,12 @@ const (
 var onlyPauses = []string{
 	"kill-primary", "kill-replica", "restart-primary", "erase-primary", "primary-returns-as-replica", "erase-replica",
 	"erase-sentinel", "pause-primary", "pause-replica", "pause-leader", isolatePrimary, "isolate-primary-and-leader",
-	"fence-primary", "failover", "rolling-upgrade",
+	"fence-primary", "failover", "rolling-upgrade", "power-cut-primary", "power-cut-replica", "power-cut-tie-breaker",
+}
+
+// frontedFleet is a fleet whose clients' hosts can run front ports.
+type frontedFleet interface {
+	behindFronts(ctx context.Context, name string, r *result, suffer func() error) error
 }
 
 // frontOutcome is what one client of a front port has noticed of one fault.

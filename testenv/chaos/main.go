@@ -5,7 +5,8 @@
 // workload.go makes the requests, and trial.go is one run of any [fleet]. Only sentinels.go, faults.go, clients.go
 // and unchanged.go know of Sentinel, and only cluster.go and clusterclients.go of clusters. The files whose names
 // begin with shard make a strict cluster of several such fleets, and mover.go keeps its slots moving. settings.go has
-// the configuration, and front.go the clients of a strict fleet's front ports.
+// the configuration, and front.go the clients of a strict fleet's front ports. The files whose names begin with pair
+// make two servers and a tie-breaker on disks that can lose power, and wipes.go has the writes that no disk has kept.
 package main
 
 import (
@@ -30,9 +31,11 @@ const (
 	cluster = "cluster"
 	// strictCluster is strict shards under one group of sentinels.
 	strictCluster = "strict-cluster"
+	// pair is two strict servers that may serve alone, and three sentinels.
+	pair = "pair"
 )
 
-var modes = []string{strict, async, cluster, strictCluster}
+var modes = []string{strict, async, cluster, strictCluster, pair}
 
 type options struct {
 	dir       string
@@ -83,13 +86,17 @@ func (o *options) complete() error {
 		return fmt.Errorf("the mode is one of %s, not %q", strings.Join(modes, ", "), o.mode)
 	case o.valkey != "" && (o.isStrict() || o.demo):
 		return errors.New("stock Valkey has no strict mode")
+	case o.mode == pair && o.from != "":
+		return errors.New("a pair cannot begin with other programs")
 	case o.minutes < 0 || o.think < 0:
 		return errors.New("the minutes and the pause must not be negative")
 	}
 	return nil
 }
 
-func (o *options) isStrict() bool { return o.mode == strict || o.mode == strictCluster }
+func (o *options) isStrict() bool { return o.hasFronts() || o.mode == strictCluster }
+
+func (o *options) hasFronts() bool { return o.mode == strict || o.mode == pair }
 
 func chaos(ctx context.Context, o options) error {
 	if err := o.complete(); err != nil {

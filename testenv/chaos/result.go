@@ -43,6 +43,12 @@ type result struct {
 	slots *slotAudit
 	// fronts is empty unless the fleet has front ports.
 	fronts []frontOutcome
+	// wipes is empty unless a pair has lost both copies of some writes. wiped counts the acknowledged ones among them,
+	// and unchecked the objects that may have had one.
+	wipes            wipes
+	wiped, unchecked int
+	// forced counts the times that the run has answered sync-lone-lost with FORCE.
+	forced int
 }
 
 // judge checks the records of a workload, and leaves the evidence in the run's folder.
@@ -54,6 +60,8 @@ func (r *result) judge(ctx context.Context, w *workload, final []int64, readable
 		journal.Lookups = append(journal.Lookups, c.lookups...)
 	}
 	r.tally(operations, journal, w.from, w.until)
+	journal, r.wiped = r.wipes.excuse(journal)
+	operations, r.unchecked = r.wipes.spare(operations)
 	r.audited = readable
 	if readable {
 		r.findings = journal.Audit(final)
@@ -204,6 +212,11 @@ func (r *result) rows() [][2]string {
 	if r.slots != nil {
 		rows = append(rows, [2]string{"moves completed", fmt.Sprintf("%d of %d begun", r.slots.completed, r.slots.begun)},
 			[2]string{"misplaced slots and keys", fmt.Sprint(len(r.slots.findings))})
+	}
+	if r.title == pair {
+		rows = append(rows, [2]string{"tracked writes that no disk kept", fmt.Sprint(r.wiped)},
+			[2]string{"histories not checked for that", fmt.Sprint(r.unchecked)},
+			[2]string{"times that FORCE was needed", fmt.Sprint(r.forced)})
 	}
 	return append(rows, [2]string{"verdict", r.word()})
 }

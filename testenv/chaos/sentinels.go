@@ -70,10 +70,14 @@ func (f *sentinelFleet) createShards(count int) (err error) {
 		h := add(fmt.Sprintf("sentinel-%d", i+1), sentinelProgram, config)
 		f.sentinels, sentinels = append(f.sentinels, h), append(sentinels, node(h, sentinelPort))
 	}
-	options := ha.Options{Strict: f.isStrict(), Sharded: f.mode == strictCluster}
+	options := ha.Options{Strict: f.isStrict(), Sharded: f.mode == strictCluster, Pair: f.mode == pair}
+	servers := groupSize
+	if options.Pair {
+		servers = pairSize
+	}
 	for i := range count {
 		s := &shard{view: ha.Fleet{Shard: ha.ShardName(i), Options: options, Sentinels: sentinels}}
-		for j := range groupSize {
+		for j := range servers {
 			h := add(fmt.Sprintf("server-%d", i*groupSize+j+1), serverProgram, config)
 			s.servers, s.view.Servers = append(s.servers, h), append(s.view.Servers, node(h, serverPort))
 			errs = append(errs, f.configureServer(h, options.ServerConfig(s.view.Servers[j], s.view.Servers[0])))
@@ -83,7 +87,7 @@ func (f *sentinelFleet) createShards(count int) (err error) {
 	f.shard = f.shards[0]
 	errs = append(errs, lab.Each(f.sentinels, f.configureSentinel))
 	f.near, f.far = add("clients-near", serverProgram, idleServer...), add("clients-far", serverProgram, idleServer...)
-	if f.mode == strict {
+	if f.hasFronts() {
 		f.near.Program, f.far.Program = f.frontProgram(), f.frontProgram()
 	}
 	return errors.Join(errs...)
@@ -110,9 +114,17 @@ func node(h *lab.Host, port int) *ha.Node {
 	return &ha.Node{Name: h.Name, Addr: h.Addr(port), Dialer: h.Dialer()}
 }
 
+// eraseData leaves an empty data folder. The folder itself stays, since a disk may be mounted there.
 func eraseData(h *lab.Host) error {
-	data := filepath.Join(h.Dir, dataFolder)
-	return errors.Join(os.RemoveAll(data), os.Mkdir(data, 0o755))
+	data := h.Path(dataFolder)
+	if err := os.MkdirAll(data, 0o755); err != nil {
+		return err
+	}
+	entries, err := os.ReadDir(data)
+	for _, entry := range entries {
+		err = errors.Join(err, os.RemoveAll(filepath.Join(data, entry.Name())))
+	}
+	return err
 }
 
 // allServers returns the servers of all shards.

@@ -81,6 +81,10 @@ func runTrial(ctx context.Context, o options) (r *result, err error) {
 		t.fleet = &clusterFleet{trial: t}
 	case strictCluster:
 		t.fleet = &shardedFleet{sentinelFleet: &sentinelFleet{trial: t}}
+	case pair:
+		two := &pairFleet{sentinelFleet: &sentinelFleet{trial: t}, result: r}
+		defer two.unmount() // This runs after the containers are gone.
+		t.fleet = two
 	default:
 		t.fleet = &sentinelFleet{trial: t}
 	}
@@ -196,8 +200,9 @@ func (t *trial) suffer(ctx context.Context, f fault, r *result) error {
 		}
 		return err
 	}
-	if t.mode == strict {
-		return t.fleet.(*sentinelFleet).behindFronts(ctx, f.name, r, injectAndRepair)
+	// A front port's counter cannot tell which of its increments a wipe has taken.
+	if fronted, ok := t.fleet.(frontedFleet); ok && t.hasFronts() && !slices.Contains(wiping, f.name) {
+		return fronted.behindFronts(ctx, f.name, r, injectAndRepair)
 	}
 	return injectAndRepair()
 }
