@@ -309,7 +309,7 @@ cluster-down: ## stop the cluster; the data stays (ARGS=-clean removes it)
 CHAOS := go run ./testenv/chaos -seed $(SEED) $(if $(LOGS),-dir '$(LOGS)/chaos')
 
 .PHONY: chaos partition-demo
-chaos: $(if $(VALKEY),,build) ## a fleet of containers under faults, its history checked (MINUTES=5 SEED=1 MODE=strict|async|cluster|strict-cluster, VALKEY=<folder>)
+chaos: $(if $(VALKEY),,build) ## a fleet of containers under faults, its history checked (MINUTES=5 SEED=1 MODE=strict|pair|async|cluster|strict-cluster, VALKEY=<folder>)
 	@$(CHAOS) -minutes $(MINUTES) -mode '$(MODE)' -faults '$(FAULTS)' -valkey '$(VALKEY)' -from '$(FROM)' $(ARGS)
 partition-demo: build ## cut a primary off with its clients: async mode loses writes, strict mode none; needs root and Docker
 	@$(CHAOS) -demo $(ARGS)
@@ -340,7 +340,7 @@ FAULTED = go run ./testenv/faults -bin '$(or $(FOLDER),bin)' $(if $(LOGS),-dir '
 faults: $(if $(FOLDER),,build) ## the shipped fleet under every single fault, beside VALKEY=<folder> and FROM=<last release> (ONLY=disk-full); needs root
 	@$(FAULTED) -only '$(ONLY)' -part '$(PART)' -valkey '$(VALKEY)' -from '$(FROM)' $(ARGS)
 faults-short: $(if $(FOLDER),,build) ## the cells of that table that CI runs; needs root
-	@$(FAULTED) -only 'killed,frozen,disk-full/primary/3s cut/replica/3s power-cut/leader/3s killed/all/3s thrice-killed isolated/replica/6s' -parallel 3 $(ARGS)
+	@$(FAULTED) -only 'killed,frozen,disk-full/primary/3s cut/replica/3s power-cut/leader/3s killed/all/3s thrice-killed/primary isolated/replica/6s' -parallel 3 $(ARGS)
 
 .PHONY: bench-ha
 bench-ha: build ## failover times of a fleet, beside another one when VALKEY=<its folder> is given (ARGS="-n 5 -only crash")

@@ -161,7 +161,7 @@ func (a *archive) examine(ctx context.Context) (r restores, err error) {
 		m.kill()
 	}
 	r.Overwritten = a.s3.Overwritten()
-	r.AllRestarted = !slices.ContainsFunc(a.fleet, func(m *machine) bool { return m.server.Starts == 1 })
+	r.AllRestarted = !slices.ContainsFunc(a.dataMachines(), func(m *machine) bool { return m.server.Starts == 1 })
 	drawn := rand.Perm(int(last - a.first + 1))
 	r.Tried = min(len(drawn), restoresMax)
 	for _, n := range slices.Sorted(slices.Values(drawn[:r.Tried])) {

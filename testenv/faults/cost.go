@@ -40,7 +40,7 @@ func (s *site) measureCost(ctx context.Context) (cost, error) {
 // cpuTime counts all servers, so that a failover moves no cost out of sight.
 func (s *site) cpuTime() (sum time.Duration, err error) {
 	services := []*lab.Service{s.application.front}
-	for _, m := range s.fleet {
+	for _, m := range s.dataMachines() {
 		services = append(services, m.server)
 	}
 	for _, service := range services {

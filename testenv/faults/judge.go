@@ -26,6 +26,7 @@ const (
 	trace     harm = "trace"
 	exit      harm = "exit"
 	chain     harm = "chain"
+	wrongOne  harm = "wrong-server"
 	gap       harm = "gap"
 	wrong     harm = "wrong"
 	overwrite harm = "overwrite"
@@ -90,7 +91,7 @@ func possibleFindings() (all []finding) {
 	}
 	add(roamingWriter, late)
 	add(theCrowd, failed, refused, links, costlier)
-	add(theFleet, notWhole, outage, trace, collector, exit, chain)
+	add(theFleet, notWhole, outage, trace, collector, exit, chain, wrongOne)
 	add(theArchive, outage, gap, wrong, overwrite)
 	return all
 }
@@ -136,6 +137,9 @@ func (j judge) broken(c cell, r result) (found []finding) {
 	add(theFleet, exit, r.Exits...)
 	if r.Failovers > max(c.failoversMax(), crashedServers(r.Traces)) {
 		found = append(found, finding{theFleet, chain, int64(r.Failovers), fmt.Sprint(r.Failovers, " failovers")})
+	}
+	if c.blamesOneServer() && len(r.Alone) > 0 {
+		add(theFleet, wrongOne, r.Alone[0]+" was struck, and became the only member")
 	}
 	add(theArchive, outage, r.Restores.Outage)
 	if !r.Restores.AllRestarted {

@@ -6,7 +6,8 @@ import (
 	"valkey/testenv/lab"
 )
 
-// machine has a disk, a server and a sentinel, or else runs applications, with a front port unless the fleet is stock.
+// machine has a disk, a sentinel and a server, which a tie-breaker lacks. Or else it runs applications, with a front
+// port unless the fleet is stock.
 type machine struct {
 	*lab.Host
 	disk                    *lab.Disk

@@ -1,9 +1,9 @@
 // Faults tries the shipped fleet under every single fault, beside stock Valkey and the last release. README.md has the
 // table and its rules.
 //
-// table.go and scenarios.go list the cells, and strikes.go their faults. trial.go runs one cell on the machines of
-// site.go, under the clients of clients.go, roamers.go and crowd.go. judge.go and contract.go find what is wrong with a
-// result, and verdict.go decides about the cell.
+// table.go, scenarios.go and pair.go list the cells, and strikes.go their faults. trial.go runs one cell on the
+// machines of site.go, under the clients of clients.go, roamers.go and crowd.go. judge.go and contract.go find what is
+// wrong with a result, and verdict.go decides about the cell.
 package main
 
 import (
@@ -110,7 +110,8 @@ func newExaminer(ctx context.Context, o options) (examiner, error) {
 		name, folder, variable string
 		sites                  chan struct{}
 	}{
-		{ours, o.bin, "FOLDER", ownSites}, {stock, o.valkey, "VALKEY", stockSites}, {lastRelease, o.from, "FROM", ownSites},
+		{ours, o.bin, "FOLDER", ownSites}, {threeCopies, o.bin, "FOLDER", ownSites},
+		{stock, o.valkey, "VALKEY", stockSites}, {lastRelease, o.from, "FROM", ownSites},
 	} {
 		if given.folder == "" && given.name != ours {
 			fmt.Fprintf(os.Stdout, "!!! SKIPPED the faults' column %q: name its programs with %s=<folder>\n",

@@ -11,7 +11,7 @@ import (
 	"valkey/testenv/traffic"
 )
 
-var subjectNames = []string{ours, stock, lastRelease}
+var subjectNames = []string{ours, stock, lastRelease, threeCopies}
 
 func (v verdict) word() string {
 	switch {
@@ -94,7 +94,7 @@ var inTable = strings.NewReplacer("\n", " ", "|", `\|`, "*", `\*`, "<", `\<`)
 
 // markdown returns the table of all verdicts.
 func markdown(verdicts []verdict) []byte {
-	text := fmt.Appendf(nil, "| cell | verdict | %s | findings | why |\n|---|---|---|---|---|---|---|\n",
+	text := fmt.Appendf(nil, "| cell | verdict | %s | findings | why |\n|---|---|---|---|---|---|---|---|\n",
 		strings.Join(subjectNames, " | "))
 	for _, v := range verdicts {
 		var names []string
@@ -102,8 +102,8 @@ func markdown(verdicts []verdict) []byte {
 			names = append(names, f.name())
 		}
 		why := inTable.Replace(strings.Join(slices.Concat(v.reasons(), v.causes), "; "))
-		text = fmt.Appendf(text, "| %v | %s | %s | %s | %s | %s | %s |\n", v.cell, v.word(),
-			v.summary(ours), v.summary(stock), v.summary(lastRelease), strings.Join(names, " "), why)
+		text = fmt.Appendf(text, "| %v | %s | %s | %s | %s | %s | %s | %s |\n", v.cell, v.word(),
+			v.summary(ours), v.summary(stock), v.summary(lastRelease), v.summary(threeCopies), strings.Join(names, " "), why)
 	}
 	return text
 }

@@ -17,7 +17,7 @@ var trialSources = []string{
 	"testenv/faults/machine.go", "testenv/faults/site.go", "testenv/faults/start.go", "testenv/faults/strikes.go",
 	"testenv/faults/table.go", "testenv/faults/trial.go", "testenv/faults/ballast.go", "testenv/faults/archive.go",
 	"testenv/faults/journal.go", "testenv/faults/scenarios.go", "testenv/faults/roamers.go", "testenv/faults/crowd.go",
-	"testenv/faults/cost.go", "testenv/faults/traces.go",
+	"testenv/faults/cost.go", "testenv/faults/traces.go", "testenv/faults/pair.go",
 }
 
 // runner tries one subject, and caches the results for as long as its programs, its settings and the trials stay the
@@ -38,7 +38,9 @@ func newRunner(s subject, o options, sites chan struct{}) (*runner, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the programs of %s: %w", s.name, err)
 	}
-	fmt.Fprintf(os.Stdout, "%s: %s", s.name, version)
+	if s.name != threeCopies {
+		fmt.Fprintf(os.Stdout, "%s: %s", s.name, version)
+	}
 	files := []string{s.program("server"), s.program("sentinel")}
 	if s.isArchived {
 		files = append(files, s.program("archive"))
@@ -60,7 +62,7 @@ func newRunner(s subject, o options, sites chan struct{}) (*runner, error) {
 		digest.Write(data)
 	}
 	dir := filepath.Join(o.cache, fmt.Sprintf("%s-%.6x", s.name, digest.Sum(nil)))
-	reuse := s.name != ours || o.resume
+	reuse := s.name != ours && s.name != threeCopies || o.resume // The pair and three copies must share their load.
 	return &runner{subject: s, dir: dir, logs: o.dir, reuse: reuse, sites: sites}, os.MkdirAll(dir, 0o755)
 }
 

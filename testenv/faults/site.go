@@ -57,6 +57,14 @@ func (s *site) machines() []*machine {
 	return append([]*machine{s.application, s.producers}, s.fleet...)
 }
 
+// dataMachines returns those that have a server.
+func (s *site) dataMachines() []*machine {
+	if s.isPair() {
+		return s.fleet[:2]
+	}
+	return s.fleet
+}
+
 // build makes the machines and their files in the folder dir. The caller must close the site even after an error.
 func (s *site) build(dir string) (err error) {
 	if s.bridge, err = lab.OpenBridge(dir); err != nil {
@@ -70,9 +78,14 @@ func (s *site) build(dir string) (err error) {
 	s.desk = hosts[0]
 	s.application, s.producers = &machine{Host: hosts[1]}, &machine{Host: hosts[2]}
 	s.view.Options.Strict = !s.subject.isStock()
+	s.view.Options.Pair = s.cell.place.isInPair() && s.subject.name == ours
 	for _, h := range hosts[3:] {
 		s.fleet = append(s.fleet, &machine{Host: h})
-		s.view.Servers = append(s.view.Servers, s.node(h, serverPort))
+	}
+	for _, m := range s.dataMachines() {
+		s.view.Servers = append(s.view.Servers, s.node(m.Host, serverPort))
+	}
+	for _, h := range hosts[3:] {
 		s.view.Sentinels = append(s.view.Sentinels, s.node(h, sentinelPort))
 	}
 	if err := s.mountImages(filepath.Join(dir, "images")); err != nil {
@@ -130,7 +143,7 @@ func (s *site) node(h *lab.Host, port int) *ha.Node {
 	}
 }
 
-// install puts a server and a sentinel on one disk. Their logs lie elsewhere, so that they survive its faults.
+// install puts a sentinel and any server on one disk. Their logs lie elsewhere, so that they survive its faults.
 func (s *site) install(m *machine) error {
 	m.disk = &lab.Disk{Dir: m.Path("disk"), Image: filepath.Join(s.images, m.Name)}
 	if err := m.disk.Format(diskBytes); err != nil {
@@ -138,8 +151,11 @@ func (s *site) install(m *machine) error {
 	}
 	s.cleanups = append(s.cleanups, m.disk.Unmount)
 	var err1, err2 error
-	m.server, err1 = s.installService(m, "server", s.serverConfig(m))
-	m.sentinel, err2 = s.installService(m, "sentinel", s.sentinelConfig(m))
+	m.sentinel, err1 = s.installService(m, "sentinel", s.sentinelConfig(m))
+	if !slices.Contains(s.dataMachines(), m) {
+		return err1
+	}
+	m.server, err2 = s.installService(m, "server", s.serverConfig(m))
 	release, err := m.server.Confine(memoryBytes)
 	if err == nil {
 		s.cleanups = append(s.cleanups, release)
@@ -157,9 +173,12 @@ func (s *site) installService(m *machine, kind, config string) (*lab.Service, er
 func (s *site) serverConfig(m *machine) string {
 	text := s.subject.server + s.cell.serverLines() +
 		fmt.Sprintf("maxmemory %d\nprimaryauth %s\nreplica-announce-ip %s\n", maxmemoryBytes, password, s.addressOf(m.Host))
+	if s.isPair() {
+		text += pairLines
+	}
 	if m == s.fleet[0] {
-		// This spares each new fleet the wait for a third replica. A single replica still waits as long as ever.
-		return text + "repl-diskless-sync-max-replicas 2\n"
+		// This spares each new fleet the wait for a further replica. One of two replicas still waits as long as ever.
+		return text + fmt.Sprintln("repl-diskless-sync-max-replicas", len(s.view.Servers)-1)
 	}
 	return text + "replicaof " + s.view.Servers[0].HostAndPort() + "\n"
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"valkey/testenv"
@@ -19,7 +20,7 @@ const (
 
 // start returns when the fleet is whole, and its primary is on the first machine.
 func (s *site) start(ctx context.Context) error {
-	if err := lab.Each(s.fleet, func(m *machine) error { return m.server.Start() }); err != nil {
+	if err := lab.Each(s.dataMachines(), func(m *machine) error { return m.server.Start() }); err != nil {
 		return err
 	}
 	if err := s.view.AwaitReplicas(ctx); err != nil {
@@ -55,8 +56,8 @@ func (s *site) arrange() error {
 		return nil
 	}
 	wanted := s.view.Sentinels[0]
-	if s.cell.place == leader {
-		wanted = s.view.Sentinels[2]
+	if s.cell.place.ofThree() == leader {
+		wanted = s.view.Sentinels[slices.Index(s.fleet, s.target(s.cell.place).machines[0])]
 	}
 	if leading, _ := s.view.Leader(); leading == wanted {
 		return nil

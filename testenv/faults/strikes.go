@@ -25,15 +25,19 @@ type target struct {
 // target counts on the roles that [site.start] has given out, and follows the primary from one strike to the next.
 func (s *site) target(p place) target {
 	at := int(s.primaryAt.Load())
-	turned := slices.Concat(s.fleet[at:], s.fleet[:at])
+	data := s.dataMachines()
+	turned := slices.Concat(data[at:], data[:at], s.fleet[len(data):])
 	first, second, third := turned[0], turned[1], turned[2]
+	if p == pairLeader && s.isPair() { // The third machine has no replica for the leader to share.
+		return target{s, []*machine{second}, []*lab.Service{second.sentinel}, first}
+	}
 	return map[place]target{
 		primary:     {s, []*machine{first}, []*lab.Service{first.server}, second},
 		replica:     {s, []*machine{second}, []*lab.Service{second.server}, third},
 		leader:      {s, []*machine{third}, []*lab.Service{third.sentinel}, first},
 		application: {s, []*machine{s.application}, s.application.services(), first},
 		allServers:  {s, s.fleet, []*lab.Service{first.server, second.server, third.server}, nil},
-	}[p]
+	}[p.ofThree()]
 }
 
 // sparedSentinel returns a sentinel whose machine the fault spares, if there is one.

@@ -14,6 +14,8 @@ const (
 	ours        = "ours"
 	stock       = "stock"
 	lastRelease = "release"
+	// threeCopies is our programs with three servers, in a cell of the pair.
+	threeCopies = "three"
 )
 
 // subject is the programs that a trial runs, with their settings.

@@ -13,18 +13,21 @@ import (
 var summaryTables = []struct {
 	heading string
 	places  []place
+	// reference is the subject of the last column, and column its heading.
+	reference, column string
 }{
-	{"one machine of the fleet", []place{primary, replica, leader}},
-	{"the application's machine", []place{application}},
-	{"all servers", []place{allServers}},
+	{"one machine of the fleet", []place{primary, replica, leader}, stock, "Valkey"},
+	{"the application's machine", []place{application}, stock, "Valkey"},
+	{"all servers", []place{allServers}, stock, "Valkey"},
+	{"one machine of a pair", inThePair, threeCopies, "three copies, through the front port"},
 }
 
 // summarize returns those tables. A row adds up all lengths and places of a fault, and each cell counts with its last
 // trial.
 func summarize(verdicts []verdict) (text []byte) {
 	for _, t := range summaryTables {
-		text = fmt.Appendf(text, "| fault of %s | ours, through the front port | ours, by asking the sentinels | Valkey |\n",
-			t.heading)
+		text = fmt.Appendf(text, "| fault of %s | ours, through the front port | ours, by asking the sentinels | %s |\n",
+			t.heading, t.column)
 		text = append(text, "|---|---|---|---|\n"...)
 		for _, f := range faults {
 			var front, aware, theirs []traffic.Outcome
@@ -32,7 +35,7 @@ func summarize(verdicts []verdict) (text []byte) {
 				if v.cell.fault == f && slices.Contains(t.places, v.cell.place) {
 					front = append(front, v.outcomes(ours, isFronted)...)
 					aware = append(aware, v.outcomes(ours, isAware)...)
-					theirs = append(theirs, v.outcomes(stock, isFronted)...)
+					theirs = append(theirs, v.outcomes(t.reference, isFronted)...)
 				}
 			}
 			if len(front) > 0 {

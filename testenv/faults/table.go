@@ -43,6 +43,8 @@ type fault struct {
 	ofProcess bool
 	// byName makes the fleet go by host names, as the chart's does, so that it needs the name servers.
 	byName bool
+	// hasPeer says that the fault lies between two machines.
+	hasPeer bool
 	// leavesAPath says that a struck application can still connect to the primary.
 	leavesAPath bool
 	// isOutage says that the fault parts a struck application from the primary, and also lasts for longOutage there.
@@ -58,6 +60,7 @@ type fault struct {
 }
 
 const (
+	frozen   = "frozen"
 	noMemory = "no-memory"
 	powerCut = "power-cut"
 )
@@ -66,7 +69,7 @@ var faults = slices.Concat(singleFaults, scenarios)
 
 var singleFaults = []*fault{
 	{name: "killed", places: everywhere, strike: kill, ofProcess: true},
-	{name: "frozen", places: everywhere, strike: onProcesses(lab.Freeze), ofProcess: true, isOutage: true},
+	{name: frozen, places: everywhere, strike: onProcesses(lab.Freeze), ofProcess: true, isOutage: true},
 	{name: "starved", places: everywhere, strike: onProcesses(lab.Starve), ofProcess: true},
 	{name: noMemory, places: everywhere, strike: onProcesses(lab.RefuseMemory), ofProcess: true},
 	{name: "no-descriptors", places: everywhere, strike: onProcesses(lab.RefuseDescriptors), ofProcess: true},
@@ -80,8 +83,8 @@ var singleFaults = []*fault{
 	{name: "cut", places: everywhere, strike: onLinks(lab.Partition), isOutage: true},
 	{name: "cut-in", places: everywhere, strike: onLinks(inbound(lab.Drop)), isOutage: true},
 	{name: "cut-out", places: everywhere, strike: onLinks(lab.Drop), isOutage: true},
-	{name: "cut-peer", places: oneMachine, strike: cutFromPeer, isOutage: true},
-	{name: "dropped-flow", places: oneMachine, strike: dropFlows, leavesAPath: true},
+	{name: "cut-peer", places: oneMachine, strike: cutFromPeer, hasPeer: true, isOutage: true},
+	{name: "dropped-flow", places: oneMachine, strike: dropFlows, hasPeer: true, leavesAPath: true},
 	{name: "lossy", places: everywhere, strike: onLinks(dropOneInFive)},
 	{name: "large-in", places: everywhere, strike: onLinks(inbound(lab.DropLarge))},
 	{name: "large-out", places: everywhere, strike: onLinks(lab.DropLarge)},
@@ -102,9 +105,13 @@ func (c cell) String() string {
 
 func (c cell) fileName() string { return strings.ReplaceAll(c.String(), "/", "_") }
 
-// isBeyondStock reports whether the cell strikes or crowds a front port, which stock does not have.
-func (c cell) isBeyondStock() bool {
-	return c.fault.ofProcess && c.place == application || c.fault.crowd != noCrowd
+// isComparedWith reports whether the cell also runs on the reference of that name. Stock has no front port that could be
+// struck or crowded.
+func (c cell) isComparedWith(reference string) bool {
+	if c.place.isInPair() || reference == threeCopies {
+		return c.place.isInPair() && reference == threeCopies
+	}
+	return reference != stock || !(c.fault.ofProcess && c.place == application) && c.fault.crowd == noCrowd
 }
 
 // usesFleetFronts reports whether any client uses the front ports on the fleet's machines.
@@ -143,12 +150,15 @@ func table() (cells []cell) {
 		if own == nil {
 			own = lengths
 		}
-		for _, p := range f.places {
+		for _, p := range f.allPlaces() {
 			for _, length := range own {
 				cells = append(cells, cell{f, p, length})
 			}
 			if f.isOutage && p == application {
 				cells = append(cells, cell{f, p, longOutage})
+			}
+			if f.name == frozen && p == pairPrimary {
+				cells = append(cells, cell{f, p, briefFreeze})
 			}
 		}
 	}

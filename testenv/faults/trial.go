@@ -44,6 +44,8 @@ type result struct {
 	Traces, Exits []string
 	// Failovers counts the promotions from the fault on.
 	Failovers int
+	// Alone names the struck servers that have led an in-sync set of one.
+	Alone []string
 	// Stall is the longest time for which this machine has held the trial up.
 	Stall time.Duration
 	// Restores is zero without -archive.
@@ -102,7 +104,7 @@ func try(ctx context.Context, c cell, on subject, dir string) (r result, err err
 	if outage := cmp.Or(unserved, stranded); outage != nil {
 		r.Outage = outage.Error()
 	}
-	r.Failovers = s.promotions() - arranged
+	r.Failovers, r.Alone = s.promotions()-arranged, s.leftAlone()
 	if on.isArchived {
 		clients.Stop()
 		roamers.Stop()

@@ -74,7 +74,7 @@ func (e examiner) examine(ctx context.Context, c cell) verdict {
 // since it may have been lucky.
 func (e examiner) compare(ctx context.Context, v *verdict, r result, found []finding) []finding {
 	for _, name := range slices.Backward(slices.Sorted(maps.Keys(e.references))) {
-		if name == stock && v.cell.isBeyondStock() {
+		if !v.cell.isComparedWith(name) {
 			continue
 		}
 		for {
