@@ -56,14 +56,13 @@ const (
 	ourSocket                // its Unix socket
 	theirProxy               // an HAProxy before their primary
 	theirServer              // their primary itself, as clients that ask the sentinels reach it
-	routes
 )
 
 // entrances holds the options of valkey-benchmark for each route.
-type entrances [routes][]string
+type entrances [][]string
 
 // rates holds the median requests a second of one load on each route.
-type rates [routes]float64
+type rates []float64
 
 // fleetRuns is the number of times that new fleets are measured. Runs differ more than the rounds within one.
 const fleetRuns = 3
@@ -76,7 +75,7 @@ func compareFleets(ctx context.Context, r *rig) error {
 		return nil
 	}
 	for _, fsync := range []string{"everysec", "always"} {
-		byLoad := make([][]rates, len(fleetLoads))
+		byLoad := make([]runRates, len(fleetLoads))
 		for range fleetRuns {
 			run, err := r.fleetRates(ctx, fsync)
 			if err != nil {
@@ -99,20 +98,28 @@ func compareFleets(ctx context.Context, r *rig) error {
 }
 
 // fleetRow gives the range of each figure over the runs. The two sides of a ratio are from the same run.
-func fleetRow(name string, runs []rates) string {
-	spread := func(digits int, figure func(rates) float64) string {
-		var values []float64
-		for _, run := range runs {
-			values = append(values, figure(run))
-		}
-		return fmt.Sprintf("%.*f–%.*f", digits, slices.Min(values), digits, slices.Max(values))
+func fleetRow(name string, runs runRates) string {
+	return fmt.Sprintf("| %s | %s | %s | %s | %s |", name, runs.thousands(ourPort),
+		runs.ratio(ourPort, theirProxy), runs.ratio(ourPort, theirServer), runs.ratio(ourSocket, theirServer))
+}
+
+// runRates holds the rates of one load in each run.
+type runRates []rates
+
+func (runs runRates) thousands(on route) string {
+	return runs.spread(1, func(r rates) float64 { return r[on] / 1000 })
+}
+
+func (runs runRates) ratio(ours, theirs route) string {
+	return runs.spread(2, func(r rates) float64 { return r[ours] / r[theirs] })
+}
+
+func (runs runRates) spread(digits int, figure func(rates) float64) string {
+	var values []float64
+	for _, run := range runs {
+		values = append(values, figure(run))
 	}
-	ratio := func(ours, theirs route) string {
-		return spread(2, func(r rates) float64 { return r[ours] / r[theirs] })
-	}
-	thousands := spread(1, func(r rates) float64 { return r[ourPort] / 1000 })
-	return fmt.Sprintf("| %s | %s | %s | %s | %s |", name, thousands,
-		ratio(ourPort, theirProxy), ratio(ourPort, theirServer), ratio(ourSocket, theirServer))
+	return fmt.Sprintf("%.*f–%.*f", digits, slices.Min(values), digits, slices.Max(values))
 }
 
 // fleetRates starts both fleets with the given appendfsync, and measures each of fleetLoads.
@@ -173,8 +180,7 @@ func (r *rig) fleetRates(ctx context.Context, fsync string) (all []rates, err er
 // got through in a second. The first rounds only find that number.
 func (l fleetLoad) measure(ctx context.Context, r *rig, to entrances) (medians rates, err error) {
 	const trials, requestsMin = 2, 1000
-	var last rates
-	var counted [routes][]float64
+	last, counted := make(rates, len(to)), make([][]float64, len(to))
 	for round := range trials + r.rounds {
 		for turn := range to {
 			i := (round + turn) % len(to)
@@ -186,8 +192,8 @@ func (l fleetLoad) measure(ctx context.Context, r *rig, to entrances) (medians r
 			}
 		}
 	}
-	for i, values := range counted {
-		medians[i] = median(values)
+	for _, values := range counted {
+		medians = append(medians, median(values))
 	}
 	return medians, nil
 }
