@@ -57,13 +57,14 @@ func (s *Server) hasJustWoken(now time.Duration) bool {
 	return s.isStall(now-s.turnedAt, now) || s.servesAlone && now < s.stalled.endedAt+s.tolerance(now)
 }
 
-// owesTooLong reports whether r, as the only in-sync replica, has held the clients for longer than it may. It cannot
-// trail, having no other replica to be compared with. A stall may have been a slow write, which r has to run too, so r
-// gets twice that time for it.
-func (s *Server) owesTooLong(r *replica, now time.Duration) bool {
-	limit := s.tolerance(now)
-	if r.acked < s.stalled.sent {
-		limit += 2 * s.stalled.length
+// isPaired reports whether the primary has one in-sync replica, and may do without it. That replica has no other to be
+// compared with, so it trails behind the primary.
+func (s *Server) isPaired() bool { return s.servesAlone && len(s.term.replicas) == 1 }
+
+// extraTime returns how much longer than usual r may trail. A stall may have been a slow write, which r has to run too.
+func (s *Server) extraTime(r *replica) time.Duration {
+	if s.isPaired() && r.acked < s.stalled.sent {
+		return 2 * s.stalled.length
 	}
-	return s.servesAlone && len(s.term.replicas) == 1 && s.Debt(r.run).For > limit
+	return 0
 }

@@ -68,10 +68,28 @@ func TestOnlyReplicaMayNotOweForLong(t *testing.T) {
 	w.run(silence/2, "b")
 	want(t, "in time", w.blamed(), "/b")
 
-	w.acknowledge(150, "b")
+	w = newPaired(t)
 	w.now += time.Second
 	w.run(2*time.Second, "b")
 	want(t, "after a slow write", w.blamed(), "/")
 	w.run(silence, "b")
 	want(t, "long after it", w.blamed(), "/b")
+}
+
+func TestOnlyReplicaCannotHoldWritesByShowingLife(t *testing.T) {
+	for name, stir := range map[string]func(w *watched, step int64){
+		"it creeps on": func(w *watched, step int64) { w.acknowledge(110+step, "b") },
+		"it reconnects": func(w *watched, _ int64) {
+			w.HungUp("b")
+			w.acknowledge(110, "b")
+		},
+	} {
+		w := newPaired(t)
+		w.stalled = ownStall{endedAt: never}
+		for step := range int64(4) {
+			stir(w, step)
+			w.run(silence/4, "b")
+		}
+		want(t, name, w.blamed(), "/b")
+	}
 }

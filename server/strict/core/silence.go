@@ -44,6 +44,8 @@ func (s *Server) Turn(sent int64, now time.Duration) {
 	for i := range s.term.replicas {
 		if r := &s.term.replicas[i]; r.acked < r.chases {
 			r.trails += passed
+		} else if s.isPaired() {
+			r.chases, r.trails = sent, 0
 		} else {
 			r.chases, r.trails = s.ackedByEnough(), 0
 		}
@@ -90,8 +92,7 @@ func (s *Server) silent(now time.Duration) (runs []string) {
 func (s *Server) slow(now time.Duration) []string {
 	runs := s.gauges.slow()
 	for _, r := range s.term.replicas {
-		trails := r.acked < r.chases && r.trails > s.tolerance(now)
-		if (trails || s.owesTooLong(&r, now)) && !slices.Contains(runs, r.run) {
+		if r.acked < r.chases && r.trails > s.tolerance(now)+s.extraTime(&r) && !slices.Contains(runs, r.run) {
 			runs = append(runs, r.run)
 		}
 	}
