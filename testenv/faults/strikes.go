@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -74,6 +75,17 @@ func kill(t target) (lab.Repair, error) {
 		s.Kill()
 		return s.Start, nil
 	})
+}
+
+// occupy makes a server run one command for as long as the fault lasts. Unlike a frozen one, it still sends heartbeats.
+func occupy(t target) (lab.Repair, error) {
+	server, length := t.site.view.Servers[slices.Index(t.site.fleet, t.machines[0])], t.site.cell.length
+	done := make(chan error, 1)
+	go func() { // The repair waits for its end.
+		_, err := ha.Ask(server, length+askMax, "DEBUG", "SLEEP", fmt.Sprint(length.Seconds()))
+		done <- err
+	}()
+	return func() error { return <-done }, nil
 }
 
 func onMachines(strike func(*machine) (lab.Repair, error)) func(target) (lab.Repair, error) {

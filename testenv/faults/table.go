@@ -61,6 +61,7 @@ type fault struct {
 
 const (
 	frozen   = "frozen"
+	busy     = "busy"
 	noMemory = "no-memory"
 	powerCut = "power-cut"
 )
@@ -71,6 +72,7 @@ var singleFaults = []*fault{
 	{name: "killed", places: everywhere, strike: kill, ofProcess: true},
 	{name: frozen, places: everywhere, strike: onProcesses(lab.Freeze), ofProcess: true, isOutage: true},
 	{name: "starved", places: everywhere, strike: onProcesses(lab.Starve), ofProcess: true},
+	{name: busy, places: []place{replica}, strike: occupy, ofProcess: true},
 	{name: noMemory, places: everywhere, strike: onProcesses(lab.RefuseMemory), ofProcess: true},
 	{name: "no-descriptors", places: everywhere, strike: onProcesses(lab.RefuseDescriptors), ofProcess: true},
 
@@ -137,6 +139,9 @@ func (c cell) serverLines() string {
 	lines := "notify-keyspace-events Ex\n" // The listener for expired keys needs it.
 	if c.fault.name == powerCut && c.place == allServers {
 		lines += "appendfsync always\n" // The guide promises nothing about the last second without it.
+	}
+	if c.fault.name == busy {
+		lines += "enable-debug-command yes\n" // DEBUG SLEEP is a slow command that takes no CPU from other sites.
 	}
 	if c.fault.crowd == movingCrowd {
 		lines += fmt.Sprintf("maxclients %d\n", smallMaxclients) // A few hundred connections then nearly fill it.
