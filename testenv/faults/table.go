@@ -107,8 +107,8 @@ func (c cell) String() string {
 
 func (c cell) fileName() string { return strings.ReplaceAll(c.String(), "/", "_") }
 
-// isComparedWith reports whether the cell also runs on the reference of that name. Stock has no front port that could be
-// struck or crowded.
+// isComparedWith reports whether the cell also runs on the reference of that name. Stock has no front port that could
+// be struck or crowded.
 func (c cell) isComparedWith(reference string) bool {
 	if c.place.isInPair() || reference == threeCopies {
 		return c.place.isInPair() && reference == threeCopies
