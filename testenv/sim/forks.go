@@ -30,7 +30,8 @@ func (p *promises) noteMissed(by *node, last *ledger.Sync) {
 	members := ledger.Addresses(last.Set)
 	// A member whose fsynced file has the last in-sync set stands in for absent members, unless that file was restored.
 	witnessed := knowsMembers && slices.ContainsFunc(f.Servers, func(s *server) bool {
-		return !f.Shape.Pair && s.logs && hasSet(s) && s.last.set.Number == last.Set.Number && slices.Contains(members, s.addr())
+		standsIn := s.logs && !f.Shape.Pair
+		return standsIn && hasSet(s) && s.last.set.Number == last.Set.Number && slices.Contains(members, s.addr())
 	})
 	// A sentinel that claims the right to issue in-sync sets must always ask the servers in the list certain. It must ask
 	// those in the list known too, unless a restored disk hides that a write was lost.
