@@ -172,6 +172,19 @@ func TestCopyDoesNotPassForTheLoneServer(t *testing.T) {
 	f.mustServe(t)
 }
 
+// TestPrimaryWhoseNetworkBlinksKeepsItsReplica cuts the primary off for less than the time in which it would be
+// replaced. It reaches the sentinels again before its replica, and then fails for good.
+func TestPrimaryWhoseNetworkBlinksKeepsItsReplica(t *testing.T) {
+	f, a, b := duo(t, syncsEverySecond)
+	f.sever(a.addr(), b.addr(), false, time.Hour)
+	for _, n := range f.Nodes {
+		f.sever(n.addr(), a.addr(), false, 400*time.Millisecond)
+	}
+	f.Run(time.Second)
+	a.kill()
+	f.mustServeAlone(t, b)
+}
+
 func TestBusyReplicaHoldsNoWrites(t *testing.T) {
 	f, _, b := duo(t, syncsEverySecond)
 	f.occupy(b, 10*time.Second)

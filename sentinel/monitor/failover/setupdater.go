@@ -52,6 +52,8 @@ type SetUpdater struct {
 	// urgentSince is when clients began to wait for a decision of the group; 0 while none do.
 	urgentSince time.Duration
 	hurriedAt   time.Duration
+	// shrinksSince is when an in-sync set of one became due; 0 while none is.
+	shrinksSince time.Duration
 }
 
 // Run proposes and sends whatever in-sync set changes are due. It does nothing for a fleet without strict servers.
@@ -76,7 +78,7 @@ func (u *SetUpdater) Run() {
 		return
 	}
 	r := o.Due(j.Outsiders.Rival().Kind == warning.GroupFirst)
-	if u.turn(&u.proposing, r != nil) && j.Proposer.Ready() {
+	if u.mayPropose(r) && j.Proposer.Ready() {
 		j.Proposer.Offer(r)
 	}
 	if u.turn(&u.gathering, slices.ContainsFunc(f.Replicas, u.strays) || u.strays(f.Primary)) {
@@ -103,6 +105,19 @@ func (u *SetUpdater) hurry() {
 		f.Do(env.Hurry{})
 		f.Timer.At(f.Now + hurryPeriod)
 	}
+}
+
+// mayPropose reports whether this sentinel should now propose r, which may be nil. For a set that leaves the primary
+// alone the sentinels do not take turns, since the first in line may be one that has to wait.
+func (u *SetUpdater) mayPropose(r ledger.Record) bool {
+	f := u.Judge.Fleet
+	wait, shrinks := u.Judge.Owner.Shrinks(r)
+	if !shrinks {
+		u.shrinksSince = 0
+		return u.turn(&u.proposing, r != nil)
+	}
+	u.shrinksSince = cmp.Or(u.shrinksSince, f.Now)
+	return f.Timer.Due(u.shrinksSince + wait)
 }
 
 // turn reports whether this sentinel should now make a needed proposal that any sentinel could make; t staggers them.

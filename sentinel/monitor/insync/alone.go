@@ -1,8 +1,6 @@
 package insync
 
 import (
-	"cmp"
-
 	"valkey/protocol/outlook"
 	"valkey/protocol/syncset"
 	"valkey/sentinel/warning"
@@ -30,9 +28,10 @@ func (v *Situation) servesAlone(s *Server) bool {
 }
 
 // replicasNeeded returns how many in-sync replicas leader needs as the primary, in a fleet whose min-sync-replicas is
-// least. A server whose disk fails could commit nothing alone.
+// least. A server whose disk fails could commit nothing alone. A primary in doubt keeps its replica, so that this can
+// succeed it.
 func (v *Situation) replicasNeeded(leader *Server, least int) int {
-	if v.servesAlone(leader) && leader.Illness != outlook.AOFFails {
+	if v.servesAlone(leader) && leader.Illness != outlook.AOFFails && (leader != v.Primary || !v.DoubtsPrimary) {
 		return 0
 	}
 	return least
@@ -71,12 +70,20 @@ func (v *Situation) loneLosers(base syncset.Set) (addresses []string) {
 	return addresses
 }
 
-// hasItsPrimary reports whether the primary of x answers, with all its data. After a restart it must have its old
-// address too, since an earlier copy of its folder has the same data id.
+// hasItsPrimary reports whether the primary of x answers, with all its data. After a restart, the data id alone does
+// not show that: an earlier copy of its folder has the same id, and so has a file that has lost its end. So the server
+// must also have its old address, the newest set in any server's data, and at least the set before x.
 func (v *Situation) hasItsPrimary(x syncset.Set) bool {
 	m := x.Primary()
-	s := cmp.Or(v.process(m.Run), v.at(m))
-	return s != nil && s.holds(m)
+	if s := v.process(m.Run); s != nil {
+		return s.Answers
+	}
+	s := v.at(m)
+	if s == nil || !s.holds(m) {
+		return false
+	}
+	last := s.Report.Last.Number
+	return last == v.Newest().Number && (x.Number.Count == 1 || !x.Number.Above(last.Next()))
 }
 
 // Alone warns while the in-sync set has one member.

@@ -33,6 +33,7 @@ func TestSetShrinksToOneOnlyWhereAllowed(t *testing.T) {
 		"all is ready":                    {func(*scene) {}, true},
 		"a sentinel is older":             {func(v *scene) { v.AllowsAlone = false }, false},
 		"the primary lacks the directive": {func(v *scene) { v.a.Report.ServesAlone = false }, false},
+		"the primary is in doubt":         {func(v *scene) { v.DoubtsPrimary = true }, false},
 		"the primary's disk fails":        {func(v *scene) { v.a.Illness = outlook.AOFFails }, false},
 	} {
 		v := newPair()
@@ -64,6 +65,16 @@ func TestClaimTrustsOnlyALoneServerThatKeptItsData(t *testing.T) {
 		"it returns empty, before the other has got the record of its joining": {
 			func(v *scene) { v.Agreed.Set.Number = number(4); empty(v.a) }, warning.SyncLoneLost, 0,
 		},
+		"its file ends before the other's last set": {func(v *scene) {
+			v.goAlone()
+			restart(v.a, false)
+			v.a.Report.Last.Number, v.Agreed.Set.Number = number(1), number(2).Next()
+		}, warning.SyncLoneLost, 0},
+		"its file ends in an earlier time alone": {func(v *scene) {
+			v.goAlone()
+			restart(v.a, false)
+			v.Agreed.Set.Number, v.b.Answers = number(5), false
+		}, warning.SyncLoneLost, 0},
 		"a new group finds one of two empty": {func(v *scene) { v.Group++; empty(v.a) }, warning.SyncLoneLost, 0},
 		"a new group finds both running":     {func(v *scene) { v.Group++ }, nil, 2},
 	} {

@@ -66,6 +66,8 @@ type Owner struct {
 	// departures has the replicas that have lately left the in-sync set, by run id.
 	departures map[string]departure
 	outage     outage
+	// blamedAt is when the primary began to report a member as silent or slow, or 0.
+	blamedAt time.Duration
 }
 
 // departure records when a process last left the in-sync set, and until when it may not rejoin.
@@ -112,6 +114,7 @@ func (o *Owner) Update() {
 	o.AllowsAlone = f.AgreedLevel >= ledger.LevelAlone
 	o.list()
 	o.watchMembers()
+	o.watchBlame()
 	o.watchLease()
 	o.watchOutage()
 }

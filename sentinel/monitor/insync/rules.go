@@ -124,6 +124,8 @@ type Situation struct {
 	Settled bool
 	// AllowsAlone is set once every member of the group keeps the rules for an in-sync set of one; see alone.go.
 	AllowsAlone bool
+	// DoubtsPrimary is set while the primary blames a replica, and this sentinel reaches that replica better than it.
+	DoubtsPrimary bool
 	// Leaving is the ill primary that is being replaced, or zero. Unfit is the same, but lasts until its successor has had
 	// time to serve.
 	Leaving, Unfit IllPrimary

@@ -81,7 +81,7 @@ func (s *Server) StreamLostFor(now time.Duration) time.Duration {
 			intact++
 		}
 	}
-	if intact >= s.ReplicasNeeded() {
+	if intact >= s.min || s.IsAlone() {
 		return 0
 	}
 	return max(w.lasts-s.Silence(now)/4, 0)
