@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"valkey/protocol/syncset"
+	"valkey/server/aof"
 	"valkey/server/repl"
 	rule "valkey/server/setaside/core"
 )
@@ -59,6 +60,22 @@ func (r *replay) noteOrigin() {
 		r.engine.Effects.NoteGap()
 	} else if r.history.Active() {
 		r.history.AddEarlier(r.earlier...)
+		// No replica is left to remember the histories since the base, by which an archive knows its fleet.
+		if r.history.Record().IsOfOne() && len(r.passed) > 0 {
+			r.history.AddEarlier(r.passed[:len(r.passed)-1]...)
+		}
+	}
+}
+
+// noteHistory records the position in a note. An offset that goes back shows that the history before it was cut there.
+func (r *replay) noteHistory(p aof.Position) {
+	for i := len(r.passed) - 1; i >= 0 && r.passed[i].End > p.Offset; i-- {
+		r.passed[i].End = p.Offset
+	}
+	if n := len(r.passed); n > 0 && r.passed[n-1].ID == p.ID {
+		r.passed[n-1].End = p.Offset
+	} else {
+		r.passed = append(r.passed, repl.Span{ID: p.ID, End: p.Offset})
 	}
 }
 

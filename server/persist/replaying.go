@@ -64,6 +64,8 @@ type replay struct {
 	isSetAside bool
 	// earlier lists the former replication histories that the base includes.
 	earlier []repl.Span
+	// passed lists the histories that the notes have named, each with its last offset.
+	passed []repl.Span
 	// notedBase is the size that the base file should have according to the first AOF file that says so, or 0. After an
 	// [aof.Join], later files name other bases.
 	notedBase int64
@@ -388,6 +390,7 @@ func (r *replay) pass(index int, valid *int64) {
 	for len(r.notes) > 0 && r.notes[0].Before <= index {
 		n := r.notes[0]
 		if r.client.Multi == nil {
+			r.noteHistory(n.Position)
 			r.checkpoint.Position = n.Position
 			r.checkpoint.at = n.At
 			r.checkpoint.db = r.client.DB
