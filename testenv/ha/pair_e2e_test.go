@@ -119,6 +119,57 @@ func TestStaleServerOfAPairNeedsForce(t *testing.T) {
 	holds(t, primary, "paired", "GET", "key")
 }
 
+func TestLoneServerMovesToANewAddress(t *testing.T) {
+	t.Parallel()
+	f := startPair(t, "")
+	sentinel := f.Sentinels[0]
+	lone, stale := f.roles()
+	f.must(f.Kill(syscall.SIGTERM, stale))
+	f.awaitAlone(lone)
+	says(t, lone, "OK", "SET", "key", "alone")
+	f.Crash(t, lone)
+
+	port, err := testenv.FreePort()
+	f.must(err)
+	f.must(f.Configure(lone, "port "+port))
+	lone.Addr = "127.0.0.1:" + port
+	f.must(f.Start(lone, stale))
+	says(t, stale, "OK", "REPLICAOF", "127.0.0.1", port)
+	for _, n := range f.Sentinels {
+		says(t, n, "OK", "SENTINEL", "REMOVE", ha.Name)
+	}
+	for _, n := range f.Sentinels {
+		says(t, n, "OK", "SENTINEL", "MONITOR", ha.Name, "127.0.0.1", port, 2)
+	}
+	says(t, sentinel, "[sync-lone-lost]", "SENTINEL", "CKQUORUM", ha.Name)
+	says(t, sentinel, "OK", "SENTINEL", "FAILOVER", ha.Name, "FORCE")
+	says(t, sentinel, port, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", ha.Name)
+	says(t, lone, "OK", "SET", "probe", 2)
+	holds(t, lone, "alone", "GET", "key")
+}
+
+// TestLoneServerRemembersItsFleetsHistory checks what an archive needs to see that two of its chains are of one fleet.
+func TestLoneServerRemembersItsFleetsHistory(t *testing.T) {
+	t.Parallel()
+	f := startPair(t, "")
+	first, lone := f.roles()
+	says(t, first, "OK", "SET", "key", "paired")
+	info, err := ha.Info(first, "replication")
+	f.must(err)
+	f.Crash(t, first)
+	f.awaitAlone(lone)
+	f.Crash(t, lone)
+	f.must(f.Start(lone))
+	f.awaitAlone(lone)
+	says(t, lone, "OK", "CONFIG", "SET", "rdbcompression", "no")
+	says(t, lone, "OK", "SAVE")
+	dump, err := os.ReadFile(filepath.Join(f.Dir, lone.Name, "dump.rdb"))
+	f.must(err)
+	if !strings.Contains(string(dump), info["master_replid"]+"@") {
+		t.Errorf("its dump does not descend from the history %s", info["master_replid"])
+	}
+}
+
 func TestLoneServerKeepsItsIDThroughARewrite(t *testing.T) {
 	t.Parallel()
 	f := startPair(t, "no-appendfsync-on-rewrite yes\n")

@@ -241,6 +241,7 @@ var testedElsewhere = map[string]sections{
 	"testenv/ha.TestTheOldServerStaysOutAfterTheMove":          {"move.md#end-the-move": 0},
 	"testenv/ha.TestCheckJudgesTheCutOverWhileTheFleetFollows": {"tasks.md#rehearse-a-move": 0},
 	"testenv/ha.TestCutOverRefusals":                           {"move.md#if-the-old-server-is-stopped": 0},
+	"testenv/ha.TestLoneServerMovesToANewAddress":              {"pair.md#a-new-address": 0},
 	"testenv/ha.TestPairAndTheLastRelease":                     {"pair.md#the-way-back": 0},
 	"testenv/interop.TestTools":                                {"migration.md#what-can-be-read": 1},
 	"testenv/interop.TestMigrationFromRedis":                   {"migration.md#one-server-of-redis-or-valkey": 0},
