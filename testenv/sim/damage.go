@@ -96,6 +96,7 @@ func (f *Fleet) acceptDamage() {
 	}
 	f.check.failUnless(writesResume, damageAccepted.when(!slices.ContainsFunc(f.Servers, good)),
 		"a damaged file stops the fleet")
+	f.unforked = f.Now // CKQUORUM has named the servers' different data.
 	n.forceFailover()
 }
 

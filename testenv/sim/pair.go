@@ -39,5 +39,6 @@ func (f *Fleet) acceptLoneLoss() {
 	forgot := func(s *server) bool { return s.forgotAt >= f.check.promises.writtenAt }
 	f.check.failUnless(writesResume, loneLost.when(slices.ContainsFunc(f.Servers, forgot)),
 		"the fleet waits for FORCE, and every server has kept its data")
+	f.unforked = f.Now // CKQUORUM has named the servers' different data.
 	n.forceFailover()
 }

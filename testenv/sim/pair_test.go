@@ -167,6 +167,10 @@ func TestCopyDoesNotPassForTheLoneServer(t *testing.T) {
 	f.restore(b, a.copyFolder(), 2*time.Second)
 	f.Run(time.Second)
 	a.kill()
+	for _, n := range f.Nodes { // They forget the original's last report.
+		n.kill()
+		f.revive(n)
+	}
 	f.mustWait(t, "sync-lone-lost")
 	a.start(withAll)
 	f.mustServe(t)

@@ -65,6 +65,11 @@ func TestClaimTrustsOnlyALoneServerThatKeptItsData(t *testing.T) {
 		"it returns empty, before the other has got the record of its joining": {
 			func(v *scene) { v.Agreed.Set.Number = number(4); empty(v.a) }, warning.SyncLoneLost, 0,
 		},
+		"its file is damaged": {func(v *scene) {
+			v.goAlone()
+			empty(v.a)
+			v.a.Keys, v.a.Report.Damaged = 1, true
+		}, warning.SyncDamaged, 0},
 		"its file ends before the other's last set": {func(v *scene) {
 			v.goAlone()
 			restart(v.a, false)
@@ -80,7 +85,7 @@ func TestClaimTrustsOnlyALoneServerThatKeptItsData(t *testing.T) {
 	} {
 		v := newPair()
 		c.change(v)
-		if claim, w := v.Canvass(false, nil); w.Kind != c.obstacle || len(claim.Asked) != c.asked {
+		if claim, w := v.Canvass(false, nil); w.Kind != c.obstacle || !w.Found() && len(claim.Asked) != c.asked {
 			t.Errorf("%s: the obstacle is %q, and %d servers are asked", name, w, len(claim.Asked))
 		}
 	}

@@ -50,11 +50,9 @@ func (v *Situation) Canvass(force bool, leader *Server) (c ledger.Canvass, obsta
 	if !clean && len(r.missing) == 0 || force {
 		v.callOthers(&r, base)
 	}
-	switch lost := v.loneLosers(base); {
+	switch {
 	case len(r.missing) > 0 && !force:
 		return c, warning.SyncWaits.With(listed(r.missing))
-	case len(lost) > 0 && !force:
-		return c, warning.SyncLoneLost.With(listed(lost))
 	case force:
 		c.Doubt = v.forceDoubt(&r, leader)
 	case v.mustEndChoice() && (base.Primary().Run == v.Primary.Report.Run || len(base.Members) == 0):
@@ -72,6 +70,10 @@ func (v *Situation) Canvass(force bool, leader *Server) (c ledger.Canvass, obsta
 		c.Asked = append(c.Asked, ledger.Copy{Addr: s.Addr, RunID: s.Report.Run})
 	}
 	_, obstacle = v.elect(&c, needed)
+	// FORCE would continue with damaged data, so that has to be the warning.
+	if lost := v.loneLosers(base); len(lost) > 0 && !force && obstacle.Kind != warning.SyncDamaged {
+		obstacle = warning.SyncLoneLost.With(listed(lost))
+	}
 	return c, obstacle
 }
 
