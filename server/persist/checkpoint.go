@@ -118,7 +118,7 @@ func (r *replay) distrust(noted aof.Position) (distrusted bool) {
 func (r *replay) restoreRecord(p aof.Position) {
 	h := r.history
 	h.RestoreRecord(p.Set, p.Ancestry)
-	if p.Data != "" && r.keepsID(p.Data) {
+	if p.Data != "" && !h.Voided() && r.keepsID(p.Data) {
 		h.SetHolder(repl.Holder{Run: h.Holder().Run, Data: p.Data})
 	}
 }
