@@ -20,7 +20,9 @@ import (
 // operatePair starts two servers and three sentinels on three addresses, and a front port.
 func operatePair(t *testing.T, o ha.Options) *operator {
 	t.Helper()
-	o.Strict, o.Pair, o.Shipped = true, true, true
+	o.Strict = true
+	o.Pair = true
+	o.Shipped = true
 	op := newOperator(t, o, onSeparateMachines)
 	op.succeeds("wait-healthy", "--servers", addressList(op.Servers...))
 	return op

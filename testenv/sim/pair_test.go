@@ -11,7 +11,8 @@ import (
 // asPair gives a strict fleet sync-serve-alone. One in five keeps a third server, as on its way from three copies to
 // two.
 func asPair(s Shape) Shape {
-	s.Pair, s.MinSync, s.Replicas = true, 1, 1
+	s.Pair = true
+	s.MinSync, s.Replicas = 1, 1
 	if s.Seed%5 == 0 {
 		s.Replicas = 2
 	}
