@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"valkey/protocol/syncset"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor/observe"
 )
@@ -14,10 +13,8 @@ import (
 // the replica would then leave the fleet on the broken machine, without a successor. So the sentinels act as the third
 // observer. Safety does not depend on this file.
 
-// promptFor is how long a server must have answered promptly for its network to count as sound.
-const promptFor = 2 * syncset.Lease
-
 // watchBlame updates DoubtsPrimary. The primary has to prove itself with a fresh INFO, whose reply fills whole packets.
+// If it has lately been late, the replica must have been later: any server is a little late now and then.
 func (o *Owner) watchBlame() {
 	o.DoubtsPrimary = false
 	if !o.MayServeAlone() || !o.HasSilentMember() {
@@ -26,13 +23,16 @@ func (o *Owner) watchBlame() {
 	}
 	o.blamedAt = cmp.Or(o.blamedAt, o.fleet.Now)
 	primary := o.Observed(o.Primary)
-	if primary.InfoAsked < o.blamedAt {
+	isUnproven, lateness := primary.InfoAsked < o.blamedAt, primary.Lateness()
+	if isUnproven {
 		primary.Ask(0)
-	} else if primary.IsPrompt(promptFor) {
-		return
 	}
 	o.DoubtsPrimary = o.find(func(s *Server) bool {
-		return s != o.Primary && o.Electable(s) && s.Answers && o.Observed(s).IsPrompt(promptFor)
+		if s == o.Primary || !o.Electable(s) || !s.Answers {
+			return false
+		}
+		replica := o.Observed(s)
+		return replica.Up() && (isUnproven || lateness > 0 && lateness >= replica.Lateness())
 	}) != nil
 }
 
@@ -48,7 +48,7 @@ func (o *Owner) Shrinks(r ledger.Record) (wait time.Duration, shrinks bool) {
 	isBeside := func(host string) bool { return f.Same(ledger.Addr{Host: host, Port: primary.Addr.Port}, primary.Addr) }
 	isElsewhere := func(p *observe.Peer) bool { return !isBeside(p.Addr.Host) }
 	if isBeside(primary.OwnHost()) && slices.ContainsFunc(f.Peers, isElsewhere) {
-		return f.Config.DownAfter + promptFor, true
+		return f.Config.DownAfter + observe.LatenessSpan, true
 	}
 	return 0, true
 }

@@ -11,9 +11,6 @@ import (
 // ReportPeriod is the longest time between two questions to a server in strict mode.
 const ReportPeriod = syncset.Lease / 4
 
-// lateAfter is how long a report may take before it is late. That is less than TCP needs to repeat a lost packet.
-const lateAfter = 150 * time.Millisecond
-
 // Strict holds a server's strict-mode reports: its replies to "SLAVEOF SYNC" about in-sync sets. A server is asked only
 // while some server of its fleet is in strict mode.
 type Strict struct {
@@ -30,8 +27,8 @@ type Strict struct {
 	// WithholdsReport is set if the last order got no report, for a cause that does not pass by itself as loading does.
 	WithholdsReport bool
 
-	// lateAt is when the last late report arrived, or 0.
-	lateAt time.Duration
+	// late lists the reports that arrived late, oldest first; see [Server.Lateness].
+	late   []lateReport
 	sentAt time.Duration
 	// sent is the number of the in-sync set, or of the claim (the right to issue such sets), in the last order sent to the
 	// server; zero if the order had neither.
@@ -42,13 +39,6 @@ type Strict struct {
 // Reported reports whether Report has come over the current connection. An older report may be from another process,
 // even from another fleet's.
 func (s *Server) Reported() bool { return s.ReportAsked >= s.UpSince() }
-
-// IsPrompt reports whether the connection has lasted for span, and no report has been late during that time.
-func (s *Server) IsPrompt(span time.Duration) bool {
-	now := s.Fleet.Now
-	isOverdue := s.awaiting && now-s.sentAt > lateAfter
-	return s.Up() && !isOverdue && now-max(s.lateAt, s.UpSince()) >= span
-}
 
 // Instruct sends the strict-mode order o, which the server answers with a report. A new in-sync set, or a new claim to
 // the right to issue such sets, is sent at once; anything else is sent once per period, after the previous reply.
@@ -89,9 +79,7 @@ func (s *Server) ForgetReports() {
 // reported handles the reply r to a strict-mode order that was sent at asked.
 func (s *Server) reported(r Reply, asked time.Duration) {
 	s.awaiting = false
-	if s.Fleet.Now-asked > lateAfter {
-		s.lateAt = s.Fleet.Now
-	}
+	s.noteDelay(s.Fleet.Now - asked)
 	report, err := syncset.ParseReport(r.Text)
 	unaware := err != nil && s.MinSync == 0 && strings.HasPrefix(r.Text, "-ERR") && !Forbidden(r.Text)
 	s.note(Reporting, "")
