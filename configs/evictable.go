@@ -36,6 +36,11 @@ func ParseDatabaseList(words []string) (DatabaseList, error) {
 // Has reports whether the keys of database db may be evicted.
 func (l DatabaseList) Has(db int) bool { return l == nil || slices.Contains(l, db) }
 
+// Covers reports whether l has every database of other.
+func (l DatabaseList) Covers(other DatabaseList) bool {
+	return l == nil || other != nil && !slices.ContainsFunc(other, func(db int) bool { return !l.Has(db) })
+}
+
 // String returns the list as CONFIG GET shows it.
 func (l DatabaseList) String() string {
 	if l == nil {

@@ -21,6 +21,9 @@ func (t *reshaping) examineMove(p *plan, source, target *strictShard) error {
 	if err := checkModules(source.primary, targets); err != nil {
 		return err
 	}
+	if err := checkStaySpared(source.primary, targets); err != nil {
+		return err
+	}
 	rights, err := preflight.MoveRights(t.serversOf(source), targets)
 	if err != nil {
 		return err

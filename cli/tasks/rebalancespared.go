@@ -18,6 +18,29 @@ func sparedRoomAt(n *remote.Node) memoryRoom {
 	return roomBeside(n, n.Unevictable())
 }
 
+// checkStaySpared fails if a target could evict keys that source spares. A replica counts, since it may be promoted.
+// So does a server that evicts nothing yet, since the list is what lets an operator change the policy safely.
+func checkStaySpared(source *remote.Node, targets []*remote.Node) error {
+	own, err := source.EvictableDatabases()
+	if !source.SparesDatabases() || err != nil && remote.Refusal(err) == "" {
+		return err
+	}
+	return remote.Each(targets, func(n *remote.Node) error {
+		if err := n.Refresh(); err != nil {
+			return err
+		}
+		list, err := n.EvictableDatabases()
+		switch {
+		case err != nil && remote.Refusal(err) == "":
+			return err
+		case err != nil || list != nil && own.Covers(list): // Without CONFIG, INFO shows only that there is a list.
+			return nil
+		}
+		return fmt.Errorf("%s has evictable-databases %q, and could evict keys that %s spares: run configure "+
+			"evictable-databases VALUE first", n, list, source)
+	})
+}
+
 // measureSpared fills m.spared. If s does not tell, all its keys count, since any of them may be spared.
 func (t *reshaping) measureSpared(s *strictShard, m *measurement) error {
 	if !s.primary.SparesDatabases() {
