@@ -10,6 +10,7 @@ import (
 	"valkey/cli/remote"
 	"valkey/cli/report"
 	"valkey/cli/sentinels"
+	"valkey/configs"
 	"valkey/internal/slot"
 )
 
@@ -21,6 +22,9 @@ type keyTarget struct {
 	before sentinels.Row
 	// payloadMax is the length of the longest value that the primary accepts in a command.
 	payloadMax int64
+	// evictable is the primary's evictable-databases, and changesCache is set if a planned change is in one of them.
+	evictable    configs.DatabaseList
+	changesCache bool
 	// losesValues is set if a planned change overwrites or deletes a key.
 	losesValues bool
 	// loggedBytes estimates what the planned changes add to the AOF.
@@ -33,6 +37,7 @@ func (j *Job) AddPrimary(primary *remote.Node, slots *slot.Set) {
 	t.Patience = dumps.TransferSilenceMax
 	limits, _ := t.Record("CONFIG", "GET", "proto-max-bulk-len", "client-query-buffer-limit") // It may be switched off.
 	t.payloadMax = cmp.Or(min(limits.Int("proto-max-bulk-len"), limits.Int("client-query-buffer-limit")), math.MaxInt64)
+	t.evictable, _ = primary.EvictableDatabases() // If it is unknown, no database counts as spared.
 	j.targets = append(j.targets, t)
 }
 
@@ -58,9 +63,13 @@ func (t *keyTarget) enter(db int) error {
 	return nil
 }
 
-// checkRoom fails if growing by so many bytes would take the primary over maxmemory, according to its last INFO.
+// checkRoom fails if growing by so many bytes would take the primary over maxmemory, according to its last INFO. Spared
+// keys may take the room of a cache, as they do when clients write them. Other keys could evict each other.
 func (t *keyTarget) checkRoom(bytes int64) error {
 	limit, used := t.Info.Int("maxmemory"), t.Node.CountedMemory()
+	if t.SparesDatabases() && !t.changesCache {
+		used = t.Unevictable()
+	}
 	if free := max(limit-used, 0); limit > 0 && bytes > free {
 		return fmt.Errorf("%s needs about %s more, and has %s left before it evicts keys or refuses writes: raise "+
 			"maxmemory above %s, or restore fewer keys", t.Node, report.Size(bytes), report.Size(free),
