@@ -104,13 +104,17 @@ func (c *change) checkClients(server *remote.Node, limit int64) error {
 	return nil
 }
 
+func isNearlyFull(used, limit int64) bool {
+	const percent = 95
+	return used > limit/100*percent
+}
+
 // checkMemory checks the maxmemory and policy that the primary would have against its memory use. It refuses a change
 // that would stop writes, and asks before one that would evict keys.
 func (c *change) checkMemory() error {
 	if c.lacksPrimary() {
 		return nil
 	}
-	const nearlyFullPercent = 95
 	info := c.fleet.primary.Info
 	used, limit, policy := c.fleet.primary.CountedMemory(), info.Int("maxmemory"), info["maxmemory_policy"]
 	if c.name == "maxmemory" {
@@ -130,7 +134,7 @@ func (c *change) checkMemory() error {
 			report.Size(c.fleet.primary.Unevictable()))
 	case limit < used:
 		c.doubts = append(c.doubts, usage+" makes it evict keys, which cannot be undone")
-	case stopsEvicting && used > limit/100*nearlyFullPercent:
+	case stopsEvicting && isNearlyFull(used, limit):
 		c.ui.Caveat("%s soon makes it refuse writes under noeviction", usage)
 	default:
 		c.ui.Checked("%s is enough", usage)
@@ -138,7 +142,8 @@ func (c *change) checkMemory() error {
 	return nil
 }
 
-// checkEvictable asks before a new evictable-databases exposes keys that are spared now.
+// checkEvictable asks before a new evictable-databases exposes keys that are spared now. It refuses one that leaves a
+// full primary nothing to evict.
 func (c *change) checkEvictable() error {
 	list, err := configs.ParseDatabaseList([]string{c.value})
 	if err != nil || c.lacksPrimary() {
@@ -149,7 +154,13 @@ func (c *change) checkEvictable() error {
 	if err != nil || !evicts(primary) || primary.Info.Int("maxmemory") == 0 {
 		return err
 	}
-	for _, db := range slices.Sorted(maps.Keys(preflight.DatabasesWithKeys(primary))) {
+	inUse := slices.Sorted(maps.Keys(preflight.DatabasesWithKeys(primary)))
+	used, limit := primary.CountedMemory(), primary.Info.Int("maxmemory")
+	if isNearlyFull(used, limit) && slices.ContainsFunc(inUse, before.Has) && !slices.ContainsFunc(inUse, list.Has) {
+		return fmt.Errorf("the primary uses %s of %s, and has no key in those databases, so it would refuse writes",
+			report.Size(used), report.Size(limit))
+	}
+	for _, db := range inUse {
 		if list.Has(db) && !before.Has(db) {
 			c.doubts = append(c.doubts, fmt.Sprintf("database %d has keys that are spared now, and would be evicted", db))
 		}
