@@ -3,6 +3,7 @@
 package ha_test
 
 import (
+	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
@@ -18,12 +19,12 @@ import (
 const cacheBesideJobs = "repl-backlog-size 64kb\nmaxmemory 16mb\nmaxmemory-policy allkeys-lru\nevictable-databases 1\n"
 
 // fillCache writes 30 MB to database 1.
-func fillCache(t *testing.T, n *ha.Node) {
+func fillCache(t *testing.T, n *ha.Node, prefix string) {
 	t.Helper()
 	c, value := redis.NewClient(&redis.Options{Addr: n.Addr, DB: 1}), strings.Repeat("x", 10_000)
 	defer c.Close()
 	for i := range 3000 {
-		if err := c.Set(t.Context(), strconv.Itoa(i), value, 0).Err(); err != nil {
+		if err := c.Set(t.Context(), prefix+strconv.Itoa(i), value, 0).Err(); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -44,9 +45,10 @@ func TestStatusAndCheckWatchEvictableDatabases(t *testing.T) {
 		})
 	}
 	op.ask(primary, "SET", "job", "kept")
-	fillCache(t, primary)
+	fillCache(t, primary, "")
 	op.succeeds("check")
 	awaitWarning(false)
+	op.fails("has no key in those databases", "configure", "evictable-databases", "2", "--yes")
 
 	pushed, job := 0, strings.Repeat("j", 10_000)
 	unevictable := regexp.MustCompile(`mem_unevictable:(\d+)`)
@@ -78,6 +80,25 @@ func TestStatusAndCheckWatchEvictableDatabases(t *testing.T) {
 	op.succeeds("check")
 }
 
+func TestRestoreMakesRoomOnlyForSparedKeys(t *testing.T) {
+	t.Parallel()
+	f := ha.Start(t, ha.Options{Lines: cacheBesideJobs})
+	op := &operator{Fleet: f, t: t, cli: testenv.Ours.Tool(t, "valkey-cli")}
+	primary, dump := op.Settle(t), filepath.Join(t.TempDir(), "dump.rdb")
+	const jobs = 300
+	for i := range jobs {
+		op.ask(primary, "SET", i, strings.Repeat("j", 10_000))
+	}
+	fillCache(t, primary, "old")
+	op.succeeds("backup", dump)
+	op.ask(primary, "FLUSHDB")
+	fillCache(t, primary, "new")
+
+	op.fails("before it evicts keys", "restore", dump, "--database", "1", "--yes", "--no-save")
+	op.succeeds("restore", dump, "--database", "0", "--yes", "--no-save")
+	says(t, primary, strconv.Itoa(jobs), "DBSIZE")
+}
+
 func TestRebalancePlansForSparedKeys(t *testing.T) {
 	t.Parallel()
 	c := ha.StartStrictCluster(t, ha.Options{Lines: cacheBesideJobs}, 1)
@@ -98,12 +119,16 @@ func TestRebalancePlansForSparedKeys(t *testing.T) {
 	}
 	setOnTarget("evictable-databases", "2")
 	op.fails(`differ in evictable-databases ("1" and "2")`, "check")
+	for _, list := range []string{"all", "0 1"} {
+		setOnTarget("evictable-databases", list)
+		op.fails("could evict keys that", "rebalance", "--yes")
+	}
 	setOnTarget("evictable-databases", "1")
 	setOnTarget("maxmemory", "8mb")
 
 	// More cache is to move than the target can hold, so no choice of slots fits without evictions.
 	op.ask(source, "CONFIG", "SET", "maxmemory", 0)
-	fillCache(t, source)
+	fillCache(t, source, "")
 	if out := op.succeeds("rebalance", "--yes"); !strings.Contains(out, "chosen by their bytes") {
 		t.Errorf("the plan overfills the target with spared keys:\n%s", out)
 	}
