@@ -178,17 +178,17 @@ func TestCopyDoesNotPassForTheLoneServer(t *testing.T) {
 }
 
 // TestPrimaryWhoseNetworkBlinksKeepsItsReplica cuts the primary off for less than the time in which it would be
-// replaced. It reaches the sentinels again before its replica, and then fails for good. A shorter delay at the replica,
-// just before, must not turn the blame.
+// replaced. It reaches the sentinels again before its replica, and then fails for good. A delay at the replica that has
+// passed must not turn the blame, even if it was longer.
 func TestPrimaryWhoseNetworkBlinksKeepsItsReplica(t *testing.T) {
-	for _, delay := range []time.Duration{0, 300 * time.Millisecond} {
+	for _, delay := range []time.Duration{0, 300 * time.Millisecond, 650 * time.Millisecond} {
 		t.Run(delay.String(), func(t *testing.T) {
 			f, a, b := duo(t, syncsEverySecond)
 			f.occupy(b, delay)
-			f.Run(800 * time.Millisecond)
+			f.Run(delay + 500*time.Millisecond)
 			f.sever(a.addr(), b.addr(), false, time.Hour)
 			for _, n := range f.Nodes {
-				f.sever(n.addr(), a.addr(), false, 400*time.Millisecond+delay/2)
+				f.sever(n.addr(), a.addr(), false, 450*time.Millisecond)
 			}
 			f.Run(time.Second)
 			a.kill()

@@ -28,8 +28,10 @@ type Strict struct {
 	WithholdsReport bool
 
 	// late lists the reports that arrived late, oldest first; see [Server.Lateness].
-	late   []lateReport
-	sentAt time.Duration
+	late []lateReport
+	// wantedAt is when the present wait for a report began, or 0.
+	wantedAt time.Duration
+	sentAt   time.Duration
 	// sent is the number of the in-sync set, or of the claim (the right to issue such sets), in the last order sent to the
 	// server; zero if the order had neither.
 	sent     syncset.Number
@@ -48,6 +50,7 @@ func (s *Server) Instruct(o syncset.Order, period time.Duration) {
 		number = o.Claim
 	}
 	if !s.Up() || s.Full() || s.displaced {
+		s.awaitReport()
 		return
 	}
 	isNews := s.sentAt == 0 || !number.IsZero() && number != s.sent
@@ -58,6 +61,7 @@ func (s *Server) Instruct(o syncset.Order, period time.Duration) {
 	s.sentAt = asked
 	s.sent = number
 	s.awaiting = true
+	s.awaitReport()
 	s.request(func(r Reply) { s.reported(r, asked) }, o.Command())
 }
 
@@ -79,7 +83,7 @@ func (s *Server) ForgetReports() {
 // reported handles the reply r to a strict-mode order that was sent at asked.
 func (s *Server) reported(r Reply, asked time.Duration) {
 	s.awaiting = false
-	s.noteDelay(s.Fleet.Now - asked)
+	s.endWait()
 	report, err := syncset.ParseReport(r.Text)
 	unaware := err != nil && s.MinSync == 0 && strings.HasPrefix(r.Text, "-ERR") && !Forbidden(r.Text)
 	s.note(Reporting, "")
