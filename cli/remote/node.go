@@ -281,12 +281,11 @@ func (n *Node) EvictableDatabases() (configs.DatabaseList, error) {
 	if !n.SparesDatabases() {
 		return nil, nil
 	}
-	const directive = "evictable-databases"
-	values, err := n.Record("CONFIG", "GET", directive)
+	value, _, err := n.Directive("evictable-databases")
 	if err != nil {
 		return nil, err
 	}
-	return configs.ParseDatabaseList([]string{values[directive]})
+	return configs.ParseDatabaseList([]string{value})
 }
 
 // Unevictable returns the part of CountedMemory that n is known to be unable to evict.
