@@ -260,6 +260,15 @@ func TestArchiveAndRestoreWhileAlone(t *testing.T) {
 
 	lone, stopped := op.leaveAlone()
 	op.ask(lone, "SET", "order", "alone")
+	for _, user := range []string{"ann", "bob"} { // The archiver may see the first just as the replica leaves.
+		op.ask(lone, "ACL", "SETUSER", user)
+		testenv.Eventually(t, testenv.Patience, "the archive has the new user", func() bool {
+			file := filepath.Join(t.TempDir(), "users.acl")
+			_, err := a.try("dump", "--users="+file, file+".rdb")
+			users, _ := os.ReadFile(file) // A failed dump leaves none.
+			return err == nil && strings.Contains(string(users), "user "+user)
+		})
+	}
 	op.succeeds("backup", "alone.rdb")
 	second := a.await(op.Fleet)
 	testenv.Eventually(t, testenv.Patience, "the next second", func() bool { return a.await(op.Fleet) != second })

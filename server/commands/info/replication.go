@@ -197,9 +197,10 @@ func forecast(r *reading) any {
 // Users is the part of the replicate-acl feature that INFO needs: a digest of the ACL users.
 type Users interface{ UsersDigest() string }
 
-// usersDigest returns the acl_digest field. It is shown only if there is a primary or a replica to compare it with.
+// usersDigest returns the acl_digest field. It is shown only if there is a primary or a replica to compare it with,
+// or if the server may serve alone: its archiver learns from the field that the users have changed.
 func usersDigest(r *reading) any {
-	if r.repl.Primary == nil && len(r.Repl.Replicas()) == 0 {
+	if r.repl.Primary == nil && len(r.Repl.Replicas()) == 0 && !r.Config.SyncServeAlone {
 		return nil
 	}
 	if users := engine.Feature[Users](r.Parts); users != nil {
