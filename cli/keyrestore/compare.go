@@ -183,7 +183,7 @@ func (c *comparison) record(target int, changes []keyChange) (err error) {
 	}
 	q := &c.queues[target]
 	q.growth.add(changes)
-	if t := c.targets[target]; t.evictable.Has(q.db) {
+	if t := c.targets[target]; t.isEvictable(q.db) {
 		t.changesCache = true
 	}
 	if c.opts.DryRun {

@@ -10,7 +10,6 @@ import (
 	"valkey/cli/remote"
 	"valkey/cli/report"
 	"valkey/cli/sentinels"
-	"valkey/configs"
 	"valkey/internal/slot"
 )
 
@@ -22,8 +21,8 @@ type keyTarget struct {
 	before sentinels.Row
 	// payloadMax is the length of the longest value that the primary accepts in a command.
 	payloadMax int64
-	// evictable is the primary's evictable-databases, and changesCache is set if a planned change is in one of them.
-	evictable    configs.DatabaseList
+	// changesCache is set if a planned change is in a database for which isEvictable holds.
+	isEvictable  func(db int) bool
 	changesCache bool
 	// losesValues is set if a planned change overwrites or deletes a key.
 	losesValues bool
@@ -31,13 +30,12 @@ type keyTarget struct {
 	loggedBytes int64
 }
 
-// AddPrimary adds a server and the slots that it owns. The job opens a connection of its own.
-func (j *Job) AddPrimary(primary *remote.Node, slots *slot.Set) {
-	t := &keyTarget{Node: primary.Another(), slots: *slots, before: primary.Info}
+// AddPrimary adds a server, the slots that it owns, and its evictable databases. The job opens a connection of its own.
+func (j *Job) AddPrimary(primary *remote.Node, slots *slot.Set, isEvictable func(db int) bool) {
+	t := &keyTarget{Node: primary.Another(), slots: *slots, before: primary.Info, isEvictable: isEvictable}
 	t.Patience = dumps.TransferSilenceMax
 	limits, _ := t.Record("CONFIG", "GET", "proto-max-bulk-len", "client-query-buffer-limit") // It may be switched off.
 	t.payloadMax = cmp.Or(min(limits.Int("proto-max-bulk-len"), limits.Int("client-query-buffer-limit")), math.MaxInt64)
-	t.evictable, _ = primary.EvictableDatabases() // If it is unknown, no database counts as spared.
 	j.targets = append(j.targets, t)
 }
 

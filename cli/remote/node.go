@@ -12,7 +12,6 @@ import (
 	"valkey/cli/client"
 	"valkey/cli/retry"
 	"valkey/cli/sentinels"
-	"valkey/configs"
 	"valkey/frontend/resp"
 )
 
@@ -275,18 +274,6 @@ func (n *Node) CountedMemory() int64 {
 
 // SparesDatabases reports whether the last INFO is that of a server whose evictable-databases is not all.
 func (n *Node) SparesDatabases() bool { return n.Info["mem_unevictable"] != "" }
-
-// EvictableDatabases returns n's evictable-databases. It asks only if the last INFO shows that the list is not all.
-func (n *Node) EvictableDatabases() (configs.DatabaseList, error) {
-	if !n.SparesDatabases() {
-		return nil, nil
-	}
-	value, _, err := n.Directive("evictable-databases")
-	if err != nil {
-		return nil, err
-	}
-	return configs.ParseDatabaseList([]string{value})
-}
 
 // Unevictable returns the part of CountedMemory that n is known to be unable to evict.
 func (n *Node) Unevictable() int64 {

@@ -82,7 +82,8 @@ func (k *keyRestore) addPrimaries() error {
 		if err := checkModules(s.primary, s.replicas); err != nil {
 			return err
 		}
-		k.job.AddPrimary(s.primary, &s.slots)
+		evictable, _ := evictableAt(s.primary) // If it is unknown, no database counts as spared.
+		k.job.AddPrimary(s.primary, &s.slots, evictable.Has)
 	}
 	return nil
 }
