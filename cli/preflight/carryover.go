@@ -21,13 +21,6 @@ func CarryOver(from *remote.Node, to []*remote.Node, where string) (f Findings) 
 			f.doubt("the %s cannot be compared: %v", a.name, err)
 		}
 	}
-	exposed := slices.DeleteFunc(slices.Clone(to), func(n *remote.Node) bool {
-		return n.SparesDatabases() || n.Info["maxmemory_policy"] == "noeviction" || n.Info.Int("maxmemory") == 0
-	})
-	if from.SparesDatabases() && len(exposed) > 0 {
-		f.doubt("%s evicts only from its evictable-databases, and %s would evict from all: to keep the other keys, set "+
-			"maxmemory-policy noeviction %s", from.Target.Address(), remote.Addresses(exposed), where)
-	}
 	if err := f.addCommands(from, to[0]); err != nil {
 		f.doubt("the commands cannot be compared: %v", err)
 	}

@@ -19,15 +19,6 @@ func TestCarryOver(t *testing.T) {
 	expect(t, CarryOver(to, []*remote.Node{to}, "there"), true)
 }
 
-func TestCarryOverOfSparedDatabases(t *testing.T) {
-	t.Parallel()
-	cache := []string{"--maxmemory", "1gb", "--maxmemory-policy", "allkeys-lru"}
-	plain, sparing := start(t, cache...), start(t, append(cache, "--evictable-databases", "1")...)
-	must(t, remote.Each([]*remote.Node{plain, sparing}, (*remote.Node).Refresh))
-	expect(t, CarryOver(sparing, []*remote.Node{plain}, "there"), true, "would evict from all")
-	expect(t, CarryOver(plain, []*remote.Node{sparing}, "there"), true)
-}
-
 func TestUsersToCarry(t *testing.T) {
 	t.Parallel()
 	from, to := start(t, "--loadmodule", "rejson.so"), start(t)

@@ -89,6 +89,7 @@ func (t *cutOver) planHandOver(ctx context.Context) {
 	p.add(t.handOver, "hand over to %s; %s", t.successor.Target.Address(), handOverCosts)
 
 	p.include(preflight.CarryOver(old, t.own, "in valkey_config, and run the playbook"))
+	p.require(checkStaySpared(old, t.own, "set the same list in valkey_config, and run the playbook"))
 	p.include(preflight.ScriptsLeft(old, t.successor))
 	p.include(preflight.Evictions(t.own...))
 	t.examineOldClients(t.successor)

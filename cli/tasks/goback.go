@@ -61,8 +61,17 @@ func planGoBack(ctx context.Context, r *runner, _ []string) (*plan, error) {
 	return p, nil
 }
 
+// endSparing is the remedy for an old server that lacks evictable-databases. In this order, no spared key is evicted,
+// and no full cache makes the primary refuse writes.
+const endSparing = "if it lacks that directive, move the cache elsewhere and empty its databases, then run configure " +
+	"maxmemory-policy noeviction, and last configure evictable-databases all"
+
 func (t *goBack) planHandOver(ctx context.Context, rehearsal *moveRehearsal) error {
 	p, primary, old := t.plan, t.fleet.primary, t.old.Node
+	// This ends the plan, whose notes would tell the operator to give the old server the fleet's evicting policy.
+	if err := checkStaySpared(primary, []*remote.Node{old}, endSparing); err != nil {
+		return err
+	}
 	if err := t.checkOld(); err != nil {
 		return fmt.Errorf("the old server cannot take the data: %w", err)
 	}

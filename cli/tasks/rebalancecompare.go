@@ -21,7 +21,7 @@ func (t *reshaping) examineMove(p *plan, source, target *strictShard) error {
 	if err := checkModules(source.primary, targets); err != nil {
 		return err
 	}
-	if err := checkStaySpared(source.primary, targets); err != nil {
+	if err := checkStaySpared(source.primary, targets, "run configure evictable-databases VALUE first"); err != nil {
 		return err
 	}
 	rights, err := preflight.MoveRights(t.serversOf(source), targets)

@@ -5,7 +5,6 @@ import (
 
 	"valkey/cli/remote"
 	"valkey/cli/report"
-	"valkey/configs"
 )
 
 // This file plans for the keys outside evictable-databases. A target can evict to make room for them, but only until
@@ -17,41 +16,6 @@ func sparedRoomAt(n *remote.Node) memoryRoom {
 		return memoryRoom{n, unlimitedBytes}
 	}
 	return roomBeside(n, n.Unevictable())
-}
-
-// evictableAt returns n's evictable-databases. It asks only if the last INFO shows that the list is not all.
-func evictableAt(n *remote.Node) (configs.DatabaseList, error) {
-	if !n.SparesDatabases() {
-		return nil, nil
-	}
-	value, _, err := n.Directive("evictable-databases")
-	if err != nil {
-		return nil, err
-	}
-	return configs.ParseDatabaseList([]string{value})
-}
-
-// checkStaySpared fails if a target could evict keys that source spares. A replica counts, since it may be promoted.
-// So does a server that evicts nothing yet, since the list is what lets an operator change the policy safely.
-func checkStaySpared(source *remote.Node, targets []*remote.Node) error {
-	own, err := evictableAt(source)
-	if !source.SparesDatabases() || err != nil && remote.Refusal(err) == "" {
-		return err
-	}
-	return remote.Each(targets, func(n *remote.Node) error {
-		if err := n.Refresh(); err != nil {
-			return err
-		}
-		list, err := evictableAt(n)
-		switch {
-		case err != nil && remote.Refusal(err) == "":
-			return err
-		case err != nil || list != nil && own.Covers(list): // Without CONFIG, INFO shows only that there is a list.
-			return nil
-		}
-		return fmt.Errorf("%s has evictable-databases %q, and could evict keys that %s spares: run configure "+
-			"evictable-databases VALUE first", n, list, source)
-	})
 }
 
 // measureSpared fills m.spared. If s does not tell, all its keys count, since any of them may be spared.

@@ -141,3 +141,24 @@ func TestRebalancePlansForSparedKeys(t *testing.T) {
 		testenv.Lost(t, "the shards have %s of 2 spared keys", keys)
 	}
 }
+
+func TestMovesKeepKeysSpared(t *testing.T) {
+	t.Parallel()
+	op, old := newMovingFleet(t, testenv.Ours)
+	op.ask(old, "SET", "job", "kept")
+	op.ask(old, "CONFIG", "SET", "evictable-databases", "1")
+	op.fails("could evict keys that", "cut-over", "--yes")
+	op.ask(old, "CONFIG", "SET", "evictable-databases", "all")
+	op.succeeds("cut-over", "--yes")
+
+	op.succeeds("configure", "evictable-databases", "1")
+	op.succeeds("configure", "maxmemory-policy", "allkeys-lru")
+	op.succeeds("configure", "maxmemory", "1gb")
+	op.fails("could evict keys that", "go-back", "--yes")
+	says(t, old, "slave", "ROLE")
+
+	op.succeeds("configure", "maxmemory-policy", "noeviction")
+	op.succeeds("configure", "evictable-databases", "all")
+	op.succeeds("go-back", "--yes")
+	holds(t, old, "kept", "GET", "job")
+}

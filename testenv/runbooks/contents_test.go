@@ -82,7 +82,8 @@ var recipes = []recipe{
 		"tasks.md#one-task-at-a-time":      0,
 	}},
 	{name: "cache-beside-queues", on: all, follow: addCacheBesideQueues, covers: sections{
-		"connect.md#keep-a-cache-beside-queues": 1,
+		"connect.md#keep-a-cache-beside-queues":  1,
+		"memory.md#evicting-from-some-databases": 0,
 	}},
 	{name: "change-passwords", on: all, follow: changePasswords, covers: sections{
 		"tasks.md#change-passwords": 1,

@@ -42,6 +42,15 @@ func addCacheBesideQueues(s *site) {
 	s.awaitHealth()
 	s.desk.refuses("names database 99", "fleet configure evictable-databases 99 --yes")
 	wantSetting(s, "evictable-databases", "1")
+
+	s.desk.run(s.page.span("configure maxmemory-policy noeviction"))
+	s.desk.run(s.page.span("configure evictable-databases all"))
+	for _, server := range s.servers() {
+		s.awaitReply(server, ":noeviction]", "CONFIG", "GET", "maxmemory-policy")
+		if strings.Contains(server.machine.read(server.file), "\nevictable-databases ") {
+			s.t.Errorf("the file of %s still has evictable-databases, which an older server refuses", server.addr())
+		}
+	}
 }
 
 // restartSome restarts a sentinel and a replica of each shard, which then have only what their files say.
