@@ -90,7 +90,7 @@ func (s *server) mayDiscard(next successor) (permit, error) {
 	}
 	// This setting waives the evidence that the snapshot will load. routeOf still avoids the flush if it doubts the
 	// snapshot.
-	waived := s.isReplica() && s.config.ReplDisklessLoad == configs.DisklessLoadFlush
+	waived := s.isReplica() && s.disklessLoad() == configs.DisklessLoadFlush
 	if next.evidence == noEvidence && !s.hasNothingToLose() && !waived {
 		return permit{}, errUnproven
 	}

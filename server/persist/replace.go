@@ -265,8 +265,8 @@ func (r *replacement) run() error {
 	}
 	withLog := false
 	s.Hold(func() {
-		withLog = err == nil && r.file != "" && r.saves == s.saves && loaded.Version.Native() &&
-			s.config.Appendonly && s.config.AofUseRdbPreamble && !s.schedule.Log.On
+		withLog = err == nil && r.file != "" && r.saves == s.saves && s.adoptsCopy(loaded.Version) &&
+			s.config.Appendonly && !s.schedule.Log.On
 	})
 	if withLog {
 		return s.adoptWithLog(r.file, r.Quit, func() error { return r.end(nil) })

@@ -5,17 +5,35 @@ import (
 	"strconv"
 	"strings"
 
+	"valkey/configs"
 	"valkey/server/persist/core"
 	"valkey/server/snapshot"
 	"valkey/store"
+	"valkey/store/rdb"
 )
 
 // routeOf picks how a full sync loads its snapshot.
 func (s *Storage) routeOf(c *Copy) core.Route {
 	facts := core.SyncFacts{
-		Setting: s.config.ReplDisklessLoad, HasData: !s.hasNothingToLose(), CanSwap: s.loadsBeside() && !s.crowded,
+		Setting: s.disklessLoad(), HasData: !s.hasNothingToLose(), CanSwap: s.loadsBeside() && !s.crowded,
 	}
 	return facts.Route(func() bool { return s.doubts(c.Head) })
+}
+
+// A server that may serve alone makes each full sync its AOF's base, whatever the two directives below say. Otherwise
+// it would join the in-sync set while it still rewrites its AOF, and could acknowledge nothing if it had to take over.
+
+// disklessLoad returns the repl-diskless-load that is in effect.
+func (s *server) disklessLoad() configs.ReplDisklessLoad {
+	if s.config.SyncServeAlone {
+		return configs.DisklessLoadDisabled
+	}
+	return s.config.ReplDisklessLoad
+}
+
+// adoptsCopy reports whether a stored full sync of version v may be the AOF's base, by aof-use-rdb-preamble.
+func (s *server) adoptsCopy(v rdb.Version) bool {
+	return v.Native() && (s.config.AofUseRdbPreamble || s.config.SyncServeAlone)
 }
 
 // doubts reports whether a snapshot with header h may fail to load, or is meant to repair a replicated command that

@@ -170,7 +170,7 @@ func (r *replacement) reserve(room *rule.Room) {
 		if c.Appendonly || len(c.Save) > 0 {
 			room.Successor = cmp.Or(r.loaded.Bytes, r.Size, int64(r.Head.UsedBytes))
 		}
-		room.Unwritten = r.route != core.ByFile || c.Appendonly && !(c.AofUseRdbPreamble && r.Head.Version.Native())
+		room.Unwritten = r.route != core.ByFile || c.Appendonly && !s.adoptsCopy(r.Head.Version)
 		if c.Appendonly {
 			room.OldFiles = s.aof.Status().Size
 			// The AOF grows until a rewrite is due, and stays until that has written a new base.

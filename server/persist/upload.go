@@ -142,7 +142,7 @@ func (u *Uploads) Fits(bytes int64) bool {
 // DiskRoom implements persistence.Uploads.
 func (u *Uploads) DiskRoom() (bytes int64, limited bool) {
 	s := u.s
-	load := s.config.ReplDisklessLoad
+	load := s.disklessLoad()
 	storesCopy := s.isReplica() && (load == configs.DisklessLoadDisabled || load == configs.DisklessLoadOnEmptyDB)
 	if !storesCopy && !s.config.Appendonly && len(s.config.Save) == 0 {
 		return 0, false

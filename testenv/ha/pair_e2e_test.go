@@ -91,6 +91,36 @@ func TestPairOutlastsEachProcess(t *testing.T) {
 	}
 }
 
+// A replica that has joined the set can take over at once. Here it could not if it first had to rewrite its AOF.
+func TestFreshReplicaOfAPairCanServeAlone(t *testing.T) {
+	t.Parallel()
+	for _, line := range []string{
+		"repl-diskless-load disabled", "repl-diskless-load on-empty-db", "repl-diskless-load swapdb",
+		"aof-use-rdb-preamble no",
+	} {
+		t.Run(line, func(t *testing.T) {
+			t.Parallel()
+			f := startPair(t, line+"\n")
+			primary, replica := f.roles()
+			for key := range 600 {
+				f.ask(primary, "SET", key, "kept")
+			}
+			f.Crash(t, replica)
+			f.wipe(replica)
+			f.must(f.Configure(replica, "rdb-key-save-delay 1000000"))
+			f.awaitAlone(primary)
+			f.must(f.Start(replica))
+			f.roles()
+			if info := f.ask(replica, "INFO", "persistence"); !strings.Contains(info, "aof_rewrite_in_progress:0") {
+				t.Fatalf("the replica has joined while it rewrites its AOF:\n%s", info)
+			}
+			f.Crash(t, primary)
+			f.awaitAlone(replica)
+			holds(t, replica, "kept", "GET", 599)
+		})
+	}
+}
+
 func TestStaleServerOfAPairNeedsForce(t *testing.T) {
 	t.Parallel()
 	f := startPair(t, "")
