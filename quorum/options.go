@@ -18,6 +18,8 @@ type (
 	Machine = core.Machine
 	// Entry is one agreed decision.
 	Entry = core.Entry
+	// Fence is the result of an entry that a snapshot must cover at once.
+	Fence = core.Fence
 	// GroupID names a group.
 	GroupID = core.GroupID
 	// Peer is another sentinel as discovery shows it.

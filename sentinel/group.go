@@ -117,6 +117,9 @@ func (m machine) Apply(e quorum.Entry) any {
 			s.feed.Publish("decision", r.Changes[i].Primary.Name)
 		}
 	}
+	if r.Fences {
+		return quorum.Fence{}
+	}
 	return nil
 }
 

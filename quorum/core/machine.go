@@ -13,6 +13,10 @@ type Machine interface {
 	Restore(data []byte) error
 }
 
+// Fence is the result by which [Machine.Apply] has a snapshot replace the log at once, on disk and for the members that
+// lag. That keeps out a version which would skip the entry and go on, since a snapshot that it cannot read halts it.
+type Fence struct{}
+
 // Yielder is a Machine whose group may dissolve in favour of another group, when two have formed for the same fleet.
 type Yielder interface {
 	// Show returns a short summary of this group's state. Another group passes it to its own Yields, to decide which of

@@ -28,6 +28,9 @@ type counter struct {
 func (c *counter) Apply(e Entry) any {
 	c.n++
 	c.last, c.by = string(e.Data), e.By
+	if c.last == "fence" {
+		return Fence{}
+	}
 	return c.n
 }
 
@@ -169,6 +172,25 @@ func TestLogStaysSmall(t *testing.T) {
 	again := newDesk(t, d.disk)
 	again.ticks(60)
 	if again.machine.n != 100_000 {
+		t.Errorf("after a restart %d entries are applied", again.machine.n)
+	}
+}
+
+func TestFenceLeavesOnlyASnapshot(t *testing.T) {
+	cryptotest.SetGlobalRandom(t, 1)
+	d := newDesk(t, wire.State{Meta: wire.Meta{MyID: "a", Boot: 1}})
+	d.ticks(200)
+	for i, data := range []string{"before", "fence", "after"} {
+		d.step(Propose{Token: i, At: time.Unix(int64(i), 0), Data: []byte(data)})
+	}
+	first, _ := d.node.log.state.FirstIndex()
+	last, _ := d.node.log.state.LastIndex()
+	if len(d.disk.Entries) != 1 || first != last {
+		t.Errorf("%d entries on disk, %d to %d in memory; want only the last", len(d.disk.Entries), first, last)
+	}
+	again := newDesk(t, d.disk)
+	again.ticks(60)
+	if again.machine.n != 3 {
 		t.Errorf("after a restart %d entries are applied", again.machine.n)
 	}
 }

@@ -30,6 +30,8 @@ type replicated struct {
 	snapshotSize int
 	// sinceSnapshot counts the bytes of entries applied since the last snapshot.
 	sinceSnapshot int
+	// fenced is set from an entry whose result is a [Fence] until the next snapshot.
+	fenced bool
 
 	// exit is the transition by which this member leaves the group, once one is due. If it is Halt, fault is the error.
 	// The Node makes the transition; until then nothing more is applied.
@@ -80,13 +82,18 @@ func (s *replicated) Snapshot() (*pb.Snapshot, error) {
 }
 
 // compact returns a snapshot to replace the log on disk if one is due, and otherwise nil. The entries since the
-// previous snapshot stay in memory, for followers that are a little behind.
+// previous snapshot stay in memory, for followers that are a little behind, unless one of them is a [Fence].
 func (s *replicated) compact() *pb.Snapshot {
-	if s.sinceSnapshot < max(snapshotBytes, s.snapshotSize) {
+	if !s.fenced && s.sinceSnapshot < max(snapshotBytes, s.snapshotSize) {
 		return nil
 	}
 	snap, _ := s.Snapshot()
-	_ = s.Compact(s.snapshotAt) // This fails only if the log already begins there.
+	keptAfter := s.snapshotAt
+	if s.fenced {
+		keptAfter = s.applied
+	}
+	_ = s.Compact(keptAfter) // This fails only if the log already begins there.
+	s.fenced = false
 	s.snapshotAt = s.applied
 	s.snapshotSize = len(snap.GetData())
 	s.sinceSnapshot = 0
@@ -127,6 +134,7 @@ func (s *replicated) applyProposal(index uint64, p roster.Entry, done func(seq u
 	case roster.KindData:
 		result = s.machine.Apply(Entry{Index: index, At: time.Unix(0, int64(p.At)), By: by.ID, Data: p.Data})
 		s.out.Applied = true
+		s.fenced = s.fenced || result == Fence{}
 	case roster.KindRemove:
 		err = s.roster.Remove(string(p.Data))
 	case roster.KindPrune:

@@ -142,7 +142,10 @@ type Result struct {
 	Changes []Change
 	// Task is set if the entry was a Task record and was accepted. Such a record produces no Change.
 	Task *Task
-	Err  error
+	// Fences is set if the entry has raised the level to LevelAlone. An older release refuses just that entry, and then
+	// takes part as before. Only a snapshot stops it, so one must be taken now.
+	Fences bool
+	Err    error
 }
 
 // ErrRefused marks the refusal of a record that the state of the ledger does not allow.
@@ -189,6 +192,7 @@ func New() *Ledger {
 func (l *Ledger) Apply(index uint64, at time.Time, by string, data []byte) Result {
 	invariant.Check(index > l.index, "ledger: entry %d applied after %d", index, l.index)
 	e := &entry{index: index, at: at.UTC(), by: by}
+	before := l.level
 	records, err := Decode(data)
 	for _, r := range records {
 		if err = r.apply(l, e); err != nil {
@@ -202,7 +206,7 @@ func (l *Ledger) Apply(index uint64, at time.Time, by string, data []byte) Resul
 	} else {
 		l.chain(e, data, err)
 	}
-	return Result{Changes: e.changes, Task: e.task, Err: err}
+	return Result{Changes: e.changes, Task: e.task, Fences: before < LevelAlone && l.level >= LevelAlone, Err: err}
 }
 
 // chain folds the entry and its outcome into the hash.

@@ -264,3 +264,34 @@ func TestPairAndTheLastRelease(t *testing.T) {
 	}
 	holds(t, primary, "alone", "GET", "key")
 }
+
+// A sentinel of the last release would promote a stale server, so it must find no way back into a pair's group.
+func TestPairKeepsOutASentinelThatIsRolledBack(t *testing.T) {
+	t.Parallel()
+	older := filepath.Join(releaseWithoutPairs(t), "valkey-sentinel")
+	for name, missesSwitch := range map[string]bool{"after the switch": false, "down during the switch": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			f := startPair(t, "sync-serve-alone no\n")
+			f.roles()
+			tieBreaker := f.Sentinels[2]
+			if missesSwitch {
+				f.must(f.Kill(syscall.SIGTERM, tieBreaker))
+			}
+			for _, server := range f.Servers {
+				says(t, server, "OK", "CONFIG", "SET", "sync-serve-alone", "yes")
+			}
+			says(t, f.Sentinels[0], "sync-serve-alone", "SENTINEL", "MASTER", ha.Name)
+			if !missesSwitch {
+				says(t, tieBreaker, "sync-serve-alone", "SENTINEL", "MASTER", ha.Name)
+				f.must(f.Kill(syscall.SIGTERM, tieBreaker))
+			}
+			tieBreaker.Program = older
+			f.must(f.Start(tieBreaker))
+			testenv.Eventually(t, testenv.Patience, "the older sentinel refuses the log", func() bool {
+				log, err := os.ReadFile(f.Log(tieBreaker))
+				return err == nil && strings.Contains(string(log), "the snapshot is of version 4, this one reads 3")
+			})
+		})
+	}
+}

@@ -232,6 +232,9 @@ func (m machine) Apply(e core.Entry) any {
 	if n.caught {
 		n.step(monitor.Applied{Epoch: n.book.Epoch(), Level: n.book.Level(), Changes: r.Changes})
 	}
+	if r.Fences {
+		return core.Fence{}
+	}
 	return nil
 }
 
