@@ -170,8 +170,8 @@ func goRedisScan(t *testing.T, c *redis.Client) {
 	must(t, c.MSet(ctx, append(pairs, "other", 1)...).Err())
 	seen := map[string]bool{}
 	it := c.Scan(ctx, 0, "key:*", 7).Iterator()
-	for it.Next(ctx) {
-		seen[it.Val()] = true
+	for key := range it.Vals(ctx) {
+		seen[key] = true
 	}
 	must(t, it.Err())
 	if len(seen) != n {

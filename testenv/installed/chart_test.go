@@ -62,11 +62,11 @@ server:
 	}
 
 	for values, cause := range map[string]string{
-		"{}":                                    "auth.password",
-		chartAuth + "backup: {enabled: true}":   "existingClaim",
-		chartAuth + "stirct: true":              "stirct",
-		chartAuth + "sentinel: {replicas: 2}":   "replicas",
-		chartAuth + "primaryName: 'a; reboot' ": "primaryName",
+		"{}":                                                     "auth.password",
+		chartAuth + "backup: {enabled: true}":                    "existingClaim",
+		chartAuth + "stirct: true":                               "stirct",
+		chartAuth + "sentinel: {replicas: 2}":                    "replicas",
+		chartAuth + "primaryName: 'a; reboot' ":                  "primaryName",
 		"{auth: {password: x}, serviceMonitor: {enabled: true}}": "httpToken",
 	} {
 		if out, err := tools.template(values); err == nil || !strings.Contains(out, cause) {

@@ -52,7 +52,7 @@ func TestRepeat(t *testing.T) {
 	const processes, stalled = "testenv/e2e", "no answer in time"
 	root := t.TempDir()
 	t.Chdir(root)
-	write(t, "go.mod", "module valkey\n\ngo 1.26\n")
+	write(t, "go.mod", "module valkey\n\ngo 1.27\n")
 	for _, c := range []struct {
 		name, pkg, first, second string
 		runs, refusal            string
@@ -100,7 +100,7 @@ func TestRepeat(t *testing.T) {
 
 func TestBuildFailureIsNotRepeated(t *testing.T) {
 	t.Chdir(t.TempDir())
-	write(t, "go.mod", "module valkey\n\ngo 1.26\n")
+	write(t, "go.mod", "module valkey\n\ngo 1.27\n")
 	write(t, "testenv/e2e/a_test.go", "package e2e\n\nvar _ = undefined\n")
 	var out strings.Builder
 	tier := tier{name: "e2e", flags: []string{"-vet=off"}, packages: []string{"./..."}, out: &out}
