@@ -66,11 +66,11 @@ func (t *Target) Address() string {
 // SplitAddress splits host:port. An IPv6 address may be in brackets, or bare as servers write it. The port is 0 if
 // there is none.
 func SplitAddress(address string) (host string, port int) {
-	colon := strings.LastIndexByte(address, ':')
-	if colon < 0 {
+	host, digits, hasPort := strings.CutLast(address, ":")
+	if !hasPort {
 		return address, 0
 	}
-	return strings.Trim(address[:colon], "[]"), options.Atoi(address[colon+1:])
+	return strings.Trim(host, "[]"), options.Atoi(digits)
 }
 
 // ReadEnvironment takes the password from the environment, unless one is already set. Unlike an option, a variable does

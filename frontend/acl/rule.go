@@ -105,8 +105,8 @@ func (s *selector) forbid(all *Commands, name string) error {
 // allow applies a + rule. name is "command", "container|subcommand", or "command|first argument" for a command without
 // subcommands.
 func (s *selector) allow(all *Commands, name string) error {
-	bar := strings.LastIndexByte(name, '|')
-	if bar < 0 {
+	parent, arg, hasArg := strings.CutLast(name, "|")
+	if !hasArg {
 		d := all.find(name)
 		if d == nil {
 			return ErrUnknown
@@ -115,8 +115,7 @@ func (s *selector) allow(all *Commands, name string) error {
 		s.note(strings.ToLower(d.FullName), true)
 		return nil
 	}
-	arg := name[bar+1:]
-	d := all.find(name[:bar])
+	d := all.find(parent)
 	switch {
 	case d == nil:
 		return ErrUnknown

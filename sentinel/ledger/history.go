@@ -57,7 +57,7 @@ func (l *Ledger) fold(name string, d Decision) bool {
 
 // attempts splits the suffix " (n times)" off a decision's detail. Without the suffix, times is 1.
 func attempts(detail string) (text string, times int) {
-	if text, rest, found := cutLast(detail, " ("); found {
+	if text, rest, found := strings.CutLast(detail, " ("); found {
 		if count, ok := strings.CutSuffix(rest, " times)"); ok {
 			if n, err := strconv.Atoi(count); err == nil && n > 1 {
 				return text, n
@@ -65,13 +65,6 @@ func attempts(detail string) (text string, times int) {
 		}
 	}
 	return detail, 1
-}
-
-func cutLast(s, sep string) (before, after string, found bool) {
-	if i := strings.LastIndex(s, sep); i >= 0 {
-		return s[:i], s[i+len(sep):], true
-	}
-	return s, "", false
 }
 
 // forgetDecision removes from a primary's history the decision of a kind of which it keeps only the latest.

@@ -169,7 +169,7 @@ func Addresses(s syncset.Set) (list []string) {
 
 // AddrOf reads a member's address; ok is false if it is not what [Addr.String] writes.
 func AddrOf(m syncset.Member) (a Addr, ok bool) {
-	host, port, _ := cutLast(m.Address, ":")
+	host, port, _ := strings.CutLast(m.Address, ":")
 	n, err := strconv.ParseUint(port, 10, 16)
 	return Addr{Host: strings.Trim(host, "[]"), Port: int(n)}, err == nil && n != 0
 }

@@ -18,13 +18,12 @@ const retiredKey = "MOVED-FROM"
 
 // Retired returns the address of the retired server. ok is false if no server is retired.
 func (f *Fleet) Retired() (a ledger.Addr, ok bool) {
-	text := f.Config.Renamed[retiredKey]
-	colon := strings.LastIndexByte(text, ':')
-	if colon < 0 {
+	host, digits, hasPort := strings.CutLast(f.Config.Renamed[retiredKey], ":")
+	if !hasPort {
 		return a, false
 	}
-	port, err := strconv.Atoi(text[colon+1:])
-	return ledger.Addr{Host: strings.Trim(text[:colon], "[]"), Port: port}, err == nil
+	port, err := strconv.Atoi(digits)
+	return ledger.Addr{Host: strings.Trim(host, "[]"), Port: port}, err == nil
 }
 
 // Retire remembers a as the retired server's address.
