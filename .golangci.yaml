@@ -138,6 +138,9 @@ linters:
     lll:
       line-length: 120
       tab-width: 1
+    modernize:
+      disable:
+        - embedlit # A literal that names its embedded types shows which part each field belongs to.
     nolintlint:
       require-explanation: true
       require-specific: true
