@@ -197,6 +197,25 @@ func TestPrimaryWhoseNetworkBlinksKeepsItsReplica(t *testing.T) {
 	}
 }
 
+// TestSlowCommandsDoNotTurnTheBlame breaks the link of a pair while the primary runs one slow read after another. Its
+// reports are late then, but its network is sound.
+func TestSlowCommandsDoNotTurnTheBlame(t *testing.T) {
+	for _, phase := range []time.Duration{0, 200 * time.Millisecond, 450 * time.Millisecond, 700 * time.Millisecond} {
+		t.Run(phase.String(), func(t *testing.T) {
+			f, a, b := duo(t, syncsEverySecond)
+			for round := range 6 {
+				f.occupy(a, 300*time.Millisecond)
+				f.Run(phase)
+				if round == 2 {
+					f.sever(a.addr(), b.addr(), false, time.Hour)
+				}
+				f.Run(time.Second - phase)
+			}
+			f.mustServeAlone(t, a)
+		})
+	}
+}
+
 func TestBusyReplicaHoldsNoWrites(t *testing.T) {
 	f, _, b := duo(t, syncsEverySecond)
 	f.occupy(b, 10*time.Second)

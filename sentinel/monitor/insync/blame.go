@@ -14,7 +14,7 @@ import (
 // observer. Safety does not depend on this file.
 
 // watchBlame updates DoubtsPrimary. The primary has to prove itself with a fresh INFO, whose reply fills whole packets.
-// If it has lately been late, the replica must have been later: any server is a little late now and then.
+// If its network has lately made it late, the replica must have been later: any server is a little late now and then.
 func (o *Owner) watchBlame() {
 	o.DoubtsPrimary = false
 	if !o.MayServeAlone() || !o.HasSilentMember() {
@@ -23,7 +23,7 @@ func (o *Owner) watchBlame() {
 	}
 	o.blamedAt = cmp.Or(o.blamedAt, o.fleet.Now)
 	primary := o.Observed(o.Primary)
-	isUnproven, lateness := primary.InfoAsked < o.blamedAt, primary.Lateness()
+	isUnproven, lateness := primary.InfoAsked < o.blamedAt, primary.NetworkLateness()
 	if isUnproven {
 		primary.Ask(0)
 	}

@@ -10,46 +10,65 @@ import (
 )
 
 const (
-	// lateAfter is how long a report may take before it is late. That is less than TCP needs to repeat a lost packet.
+	// lateAfter is how long an answer may take before it is late. That is less than TCP needs to repeat a lost packet.
 	lateAfter = 150 * time.Millisecond
-	// LatenessSpan is how long a late report counts against its server.
+	// LatenessSpan is how long a late answer counts against its server.
 	LatenessSpan = 2 * syncset.Lease
 	// latenessHalfLife lets a present fault outweigh a longer delay that has passed.
 	latenessHalfLife = syncset.Lease / 2
 )
 
-type lateReport struct{ arrivedAt, delay time.Duration }
-
-// awaitReport notes that a report is wanted. The wait goes on while a lost connection is replaced.
-func (s *Server) awaitReport() { s.wantedAt = cmp.Or(s.wantedAt, s.Fleet.Now) }
-
-// endWait records how late the report is that has just arrived.
-func (s *Server) endWait() {
-	now := s.Fleet.Now
-	s.late = slices.DeleteFunc(s.late, func(r lateReport) bool { return now-r.arrivedAt >= LatenessSpan })
-	if delay := s.overdue(); delay > 0 {
-		s.late = append(s.late, lateReport{now, delay})
-	}
-	s.wantedAt = 0
+// waits remembers how long a server has lately taken to answer one kind of question.
+type waits struct {
+	// late lists the answers that arrived late, oldest first.
+	late []lateAnswer
+	// wantedAt is when the present wait began, or 0.
+	wantedAt time.Duration
 }
 
-// overdue returns how long the present wait for a report has lasted, or 0 unless that is late.
-func (s *Server) overdue() time.Duration {
-	if wait := s.Fleet.Now - s.wantedAt; s.wantedAt != 0 && wait > lateAfter {
+type lateAnswer struct{ arrivedAt, delay time.Duration }
+
+// begin notes that an answer is wanted. The wait goes on while a lost connection is replaced.
+func (w *waits) begin(now time.Duration) { w.wantedAt = cmp.Or(w.wantedAt, now) }
+
+// end records how late the answer is that has just arrived.
+func (w *waits) end(now time.Duration) {
+	w.late = slices.DeleteFunc(w.late, func(a lateAnswer) bool { return now-a.arrivedAt >= LatenessSpan })
+	if delay := w.overdue(now); delay > 0 {
+		w.late = append(w.late, lateAnswer{now, delay})
+	}
+	w.wantedAt = 0
+}
+
+// overdue returns how long the present wait has lasted, or 0 unless that is late.
+func (w *waits) overdue(now time.Duration) time.Duration {
+	if wait := now - w.wantedAt; w.wantedAt != 0 && wait > lateAfter {
 		return wait
 	}
 	return 0
 }
 
-// Lateness returns the longest recent wait for a strict-mode report, or 0 if none was late. A wait counts in full while
-// it lasts, and then fades.
-func (s *Server) Lateness() time.Duration {
-	now, longest := s.Fleet.Now, s.overdue()
-	for _, r := range s.late {
-		if age := now - r.arrivedAt; age < LatenessSpan {
+// longest returns the longest recent wait, or 0 if no answer was late. A wait counts in full while it lasts, and then
+// fades.
+func (w *waits) longest(now time.Duration) time.Duration {
+	longest := w.overdue(now)
+	for _, a := range w.late {
+		if age := now - a.arrivedAt; age < LatenessSpan {
 			weight := math.Exp2(-age.Seconds() / latenessHalfLife.Seconds())
-			longest = max(longest, time.Duration(weight*float64(r.delay)))
+			longest = max(longest, time.Duration(weight*float64(a.delay)))
 		}
 	}
 	return longest
+}
+
+// Lateness returns the longest recent wait for a strict-mode report, or 0 if none was late.
+func (s *Server) Lateness() time.Duration { return s.reports.longest(s.Fleet.Now) }
+
+// NetworkLateness is like Lateness, but 0 if a slow command explains the waits: the server has then answered in time on
+// its liveness connection. Without such a connection the two causes cannot be told apart.
+func (s *Server) NetworkLateness() time.Duration {
+	if s.ShowsLife() && s.liveness.answers.longest(s.Fleet.Now) == 0 {
+		return 0
+	}
+	return s.Lateness()
 }

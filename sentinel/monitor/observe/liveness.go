@@ -28,6 +28,7 @@ type liveness struct {
 	// lastIllness is the last illness that the server has named, and illAt is when.
 	lastIllness outlook.Illness
 	illAt       time.Duration
+	answers     waits
 }
 
 // TendLiveness opens or closes the liveness connection, as the settings and the server's release require.
@@ -119,7 +120,10 @@ func (l *liveness) setup(env.Conn) [][]string {
 // Renamed returns command with its name replaced as rename-command says.
 func (l *liveness) Renamed(command []string) []string { return l.server.Renamed(command) }
 
-func (l *liveness) question() []string { return outlook.LivenessCommand() }
+func (l *liveness) question() []string {
+	l.answers.begin(l.server.Fleet.Now)
+	return outlook.LivenessCommand()
+}
 
 func (l *liveness) authProblem() *warning.Kind { return l.server.authProblem() }
 
@@ -136,6 +140,7 @@ func (l *liveness) connected() {}
 
 func (l *liveness) ponged(text string, gap time.Duration) {
 	s, isBack := l.server, l.isStale()
+	l.answers.end(s.Fleet.Now)
 	if life, ok := outlook.ParseLife(text); ok {
 		l.heardAt, l.life = s.Fleet.Now, life
 		if life.Illness != outlook.Well {

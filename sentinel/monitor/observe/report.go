@@ -27,11 +27,8 @@ type Strict struct {
 	// WithholdsReport is set if the last order got no report, for a cause that does not pass by itself as loading does.
 	WithholdsReport bool
 
-	// late lists the reports that arrived late, oldest first; see [Server.Lateness].
-	late []lateReport
-	// wantedAt is when the present wait for a report began, or 0.
-	wantedAt time.Duration
-	sentAt   time.Duration
+	reports waits
+	sentAt  time.Duration
 	// sent is the number of the in-sync set, or of the claim (the right to issue such sets), in the last order sent to the
 	// server; zero if the order had neither.
 	sent     syncset.Number
@@ -50,7 +47,7 @@ func (s *Server) Instruct(o syncset.Order, period time.Duration) {
 		number = o.Claim
 	}
 	if !s.Up() || s.Full() || s.displaced {
-		s.awaitReport()
+		s.reports.begin(f.Now)
 		return
 	}
 	isNews := s.sentAt == 0 || !number.IsZero() && number != s.sent
@@ -61,7 +58,7 @@ func (s *Server) Instruct(o syncset.Order, period time.Duration) {
 	s.sentAt = asked
 	s.sent = number
 	s.awaiting = true
-	s.awaitReport()
+	s.reports.begin(f.Now)
 	s.request(func(r Reply) { s.reported(r, asked) }, o.Command())
 }
 
@@ -83,7 +80,7 @@ func (s *Server) ForgetReports() {
 // reported handles the reply r to a strict-mode order that was sent at asked.
 func (s *Server) reported(r Reply, asked time.Duration) {
 	s.awaiting = false
-	s.endWait()
+	s.reports.end(s.Fleet.Now)
 	report, err := syncset.ParseReport(r.Text)
 	unaware := err != nil && s.MinSync == 0 && strings.HasPrefix(r.Text, "-ERR") && !Forbidden(r.Text)
 	s.note(Reporting, "")
