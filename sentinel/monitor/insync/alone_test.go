@@ -45,6 +45,14 @@ func TestSetShrinksToOneOnlyWhereAllowed(t *testing.T) {
 	}
 }
 
+func TestLostStreamIsNoReasonToPromoteTheOnlyReplica(t *testing.T) {
+	for illness, successors := range map[outlook.Illness]int{outlook.StreamLost: 0, outlook.AOFFails: 1} {
+		if got := newPair().BetterOff(illness); len(got) != successors {
+			t.Errorf("%s: %d replicas would do better, want %d", illness, len(got), successors)
+		}
+	}
+}
+
 func TestClaimTrustsOnlyALoneServerThatKeptItsData(t *testing.T) {
 	empty := func(s *Server) {
 		restart(s, true)

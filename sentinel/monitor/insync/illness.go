@@ -29,7 +29,11 @@ func (v *Situation) BetterOff(illness outlook.Illness) []*Server {
 		followers++
 	}
 	return slices.DeleteFunc(able, func(s *Server) bool {
-		return followers < v.replicasNeeded(s, v.Primary.Report.Min) || !v.Electable(s) || !s.isBetterOffThan(illness)
+		needed := v.Primary.Report.Min
+		if illness != outlook.StreamLost { // With one replica, a lost stream does not show which of the two is at fault.
+			needed = v.replicasNeeded(s, needed)
+		}
+		return followers < needed || !v.Electable(s) || !s.isBetterOffThan(illness)
 	})
 }
 
