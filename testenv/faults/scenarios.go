@@ -34,6 +34,10 @@ var scenarios = []*fault{
 		lengths: []time.Duration{pastTimeout, pastWait}, hasRoamers: true, strandsRoamers: true,
 	},
 	{
+		name: slowReads, places: []place{replica}, strike: amidSlowReads(onLinks(inbound(lab.DropLarge))),
+		lengths: []time.Duration{pastDetection, pastWait},
+	},
+	{
 		name: "thrice-killed", places: []place{primary}, strike: kill, ofProcess: true,
 		lengths: []time.Duration{pastDetection}, times: thrice, hasRoamers: true,
 	},

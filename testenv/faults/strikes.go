@@ -1,12 +1,14 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"sync"
 	"time"
 
+	"valkey/testenv"
 	"valkey/testenv/ha"
 	"valkey/testenv/lab"
 )
@@ -86,6 +88,35 @@ func occupy(t target) (lab.Repair, error) {
 		done <- err
 	}()
 	return func() error { return <-done }, nil
+}
+
+// amidSlowReads keeps the primary busy for a part of every second, from just before a fault until its repair.
+func amidSlowReads(strike func(target) (lab.Repair, error)) func(target) (lab.Repair, error) {
+	const read, between = 300 * time.Millisecond, 700 * time.Millisecond
+	return func(t target) (lab.Repair, error) {
+		server := t.site.view.Servers[t.site.primaryAt.Load()]
+		slowRead := func() error {
+			_, err := ha.Ask(server, askMax, "DEBUG", "SLEEP", fmt.Sprint(read.Seconds()))
+			return err
+		}
+		if err := slowRead(); err != nil {
+			return func() error { return nil }, err
+		}
+		ctx, stop := context.WithCancel(context.Background())
+		done := make(chan error, 1)
+		go func() {
+			var err error
+			for err == nil && testenv.Pause(ctx, between) == nil {
+				err = slowRead()
+			}
+			done <- err
+		}()
+		repair, err := strike(t)
+		return func() error {
+			stop()
+			return errors.Join(repair(), <-done)
+		}, err
+	}
 }
 
 func onMachines(strike func(*machine) (lab.Repair, error)) func(target) (lab.Repair, error) {

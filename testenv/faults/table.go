@@ -60,10 +60,11 @@ type fault struct {
 }
 
 const (
-	frozen   = "frozen"
-	busy     = "busy"
-	noMemory = "no-memory"
-	powerCut = "power-cut"
+	frozen    = "frozen"
+	busy      = "busy"
+	slowReads = "large-in-slow-reads"
+	noMemory  = "no-memory"
+	powerCut  = "power-cut"
 )
 
 var faults = slices.Concat(singleFaults, scenarios)
@@ -140,7 +141,7 @@ func (c cell) serverLines() string {
 	if c.fault.name == powerCut && c.place == allServers {
 		lines += "appendfsync always\n" // The guide promises nothing about the last second without it.
 	}
-	if c.fault.name == busy {
+	if c.fault.name == busy || c.fault.name == slowReads {
 		lines += "enable-debug-command yes\n" // DEBUG SLEEP is a slow command that takes no CPU from other sites.
 	}
 	if c.fault.crowd == movingCrowd {
