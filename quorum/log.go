@@ -330,6 +330,7 @@ func (l *diskLog) rewrite() (err error) {
 // close closes the log file, the [mark] file beside it and the lock file.
 func (l *diskLog) close() error {
 	var err error
+	_ = vfs.Unlock(l.lock) // If that fails, closing the file still ends the lock.
 	for _, f := range []vfs.File{l.file, l.mark.file, l.lock} {
 		if f != nil {
 			err = errors.Join(err, f.Close())

@@ -411,6 +411,11 @@ func TestTwoProcessesDoNotShareALog(t *testing.T) {
 	if _, _, err := openLog(vfs.OS{}, dir, "me"); err == nil || !strings.Contains(err.Error(), "in use") {
 		t.Errorf("a second process: %v", err)
 	}
+	inherited, err := syscall.Dup(int(l.lock.(*os.File).Fd())) // A script has one like it until its exec.
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = syscall.Close(inherited) }()
 	if err := errors.Join(write(l, 0), l.close()); err != nil {
 		t.Fatal(err)
 	}

@@ -9,6 +9,9 @@ import (
 // unless f is a real file, from OS.
 func Lock(f File) error { return flock(f, syscall.LOCK_EX) }
 
+// Unlock ends a [Lock]. Closing f does not, while a child that has yet to exec has a copy of its descriptor.
+func Unlock(f File) error { return flock(f, syscall.LOCK_UN) }
+
 func flock(f File, how int) error {
 	file, ok := osFile(f)
 	if !ok {
