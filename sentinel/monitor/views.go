@@ -161,6 +161,9 @@ func (m *Monitor) Usable(name string) (Quorum, bool) {
 		if isDown && f.Current().Down() {
 			obstacle = cmp.Or(obstacle, w.chooser.Obstacle())
 		}
+		if !w.pauses.Hold() {
+			obstacle = cmp.Or(obstacle, w.owner.Awaited())
+		}
 		warnings = slices.DeleteFunc(warnings, func(w warning.Warning) bool { return w.Kind == outage.Kind })
 		switch {
 		case outage == obstacle:

@@ -145,7 +145,7 @@ var (
 		"check its CPU, disk and network; while it is in the in-sync set, every write waits for it")
 	SlowPrimary = declare(warns, "primary-disk-slow", "every write waits for the primary's fsync, which takes over <n> "+
 		"ms and is much slower than that of <replicas>", "check its disk, or move the role by SENTINEL FAILOVER")
-	FailoverWaits = declare(warns, "failover-waits", "<primary> has <n> s to return, since a successor would have too "+
+	FailoverWaits = declare(blocks, "failover-waits", "<primary> has <n> s to return, since a successor would have too "+
 		"few replicas to serve", "bring it or another server back; SENTINEL FAILOVER does not wait")
 	NoLiveness = declare(warns, "no-liveness", "the silence of <server> would count only after down-after-milliseconds, "+
 		"since <cause>", "upgrade it, or check auth-pass, maxclients and this sentinel's right to SLAVEOF")

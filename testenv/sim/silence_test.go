@@ -176,6 +176,12 @@ func TestFailoverThatCouldNotServeWaits(t *testing.T) {
 			t.Fatalf("%s\nwith a replica %s, a stall costs %v, and %s leads", f.Story(), state, pause, f.primary().addr())
 		}
 		f.freeze(p, time.Hour)
+		f.Run(2 * time.Second)
+		for _, n := range f.Nodes {
+			if text, ok := n.checkQuorum(); ok && f.primary() == p {
+				t.Errorf("with a replica %s nothing is served, and CKQUORUM on %s says OK: %s", state, n.addr(), text)
+			}
+		}
 		if !f.Until(f.Shape.Timeout+2*time.Second, func() bool { return f.primary() != p }) {
 			t.Fatalf("%s\nwith a replica %s, the wait has no end. %s", f.Story(), state, f.check.failed)
 		}

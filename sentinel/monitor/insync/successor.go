@@ -2,10 +2,12 @@ package insync
 
 import (
 	"slices"
+	"strconv"
 	"time"
 
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor/observe"
+	"valkey/sentinel/warning"
 )
 
 // copyGrace is how long a silent primary is waited for if its successor would first have to begin a full sync. It is
@@ -32,6 +34,15 @@ func (o *Owner) Grace() time.Duration {
 		return copyGrace
 	}
 	return 0
+}
+
+// Awaited warns while the failover of a primary that is down waits for its [Owner.Grace] to end.
+func (o *Owner) Awaited() (none warning.Warning) {
+	f, grace := o.fleet, o.Grace()
+	if grace == 0 || !f.Primary.Down() || f.Failover() != nil || f.Now >= f.Primary.DownSince+grace {
+		return none
+	}
+	return warning.FailoverWaits.With(f.Primary.Label(), strconv.Itoa(int(grace/time.Second)))
 }
 
 // NeedsEveryMember reports whether successor could not serve without any one of the other in-sync replicas.
