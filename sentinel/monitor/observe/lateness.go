@@ -16,6 +16,9 @@ const (
 	LatenessSpan = 2 * syncset.Lease
 	// latenessHalfLife lets a present fault outweigh a longer delay that has passed.
 	latenessHalfLife = syncset.Lease / 2
+	// lossSpan is how long a late answer on the liveness connection shows a bad network. That connection carries few
+	// packets, so on a lossy network it can go for seconds without losing one.
+	lossSpan = 15 * time.Second
 )
 
 // waits remembers how long a server has lately taken to answer one kind of question.
@@ -24,6 +27,8 @@ type waits struct {
 	late []lateAnswer
 	// wantedAt is when the present wait began, or 0.
 	wantedAt time.Duration
+	// lastLateAt is when the last late answer arrived, or 0.
+	lastLateAt time.Duration
 }
 
 type lateAnswer struct{ arrivedAt, delay time.Duration }
@@ -36,6 +41,7 @@ func (w *waits) end(now time.Duration) {
 	w.late = slices.DeleteFunc(w.late, func(a lateAnswer) bool { return now-a.arrivedAt >= LatenessSpan })
 	if delay := w.overdue(now); delay > 0 {
 		w.late = append(w.late, lateAnswer{now, delay})
+		w.lastLateAt = now
 	}
 	w.wantedAt = 0
 }
@@ -61,13 +67,18 @@ func (w *waits) longest(now time.Duration) time.Duration {
 	return longest
 }
 
+// wasLateWithin reports whether an answer is late now, or has been within span.
+func (w *waits) wasLateWithin(span, now time.Duration) bool {
+	return w.overdue(now) > 0 || w.lastLateAt != 0 && now-w.lastLateAt < span
+}
+
 // Lateness returns the longest recent wait for a strict-mode report, or 0 if none was late.
 func (s *Server) Lateness() time.Duration { return s.reports.longest(s.Fleet.Now) }
 
 // NetworkLateness is like Lateness, but 0 if a slow command explains the waits: the server has then answered in time on
 // its liveness connection. Without such a connection the two causes cannot be told apart.
 func (s *Server) NetworkLateness() time.Duration {
-	if s.ShowsLife() && s.liveness.answers.longest(s.Fleet.Now) == 0 {
+	if s.ShowsLife() && !s.liveness.answers.wasLateWithin(lossSpan, s.Fleet.Now) {
 		return 0
 	}
 	return s.Lateness()
