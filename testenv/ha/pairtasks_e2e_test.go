@@ -147,6 +147,9 @@ func TestCheckFindsWhatDefeatsAPair(t *testing.T) {
 	for _, n := range op.Servers {
 		op.ask(n, "CONFIG", "SET", "sync-serve-alone", "no")
 		op.findsGap(n.Addr + " lacks sync-serve-alone")
+		for _, s := range op.Sentinels { // rolling goes by their view, which follows the servers' next report.
+			says(t, s, "without the machine of", "SENTINEL", "MASTER", ha.Name)
+		}
 		op.fails("Nothing was changed", "rolling", "--exec", "true {host}", "--timeout", "2")
 		op.succeeds("configure", "sync-serve-alone", "yes")
 		op.succeeds("wait-healthy")
