@@ -26,6 +26,7 @@ type health struct {
 	// isWatched is set while the server is in strict mode, and a sentinel has a recovery time.
 	isWatched atomic.Bool
 	pulse     pulse
+	lag       lag
 	// disk finds a full disk before a write does. The AOF's last block may have room for many writes, and an ill primary
 	// sends none.
 	disk   diskProbe
@@ -39,6 +40,11 @@ func (h *health) tend(now clock.Instant) {
 	if h.isWatched.Swap(isWatched) != isWatched {
 		h.pulse.setRunning(isWatched, &s.workers)
 	}
+	var next clock.Instant
+	if isWatched && c.SyncServeAlone { // Only the sentinels of a pair compare networks.
+		next = s.nextCronMs
+	}
+	h.lag.ran(now, next)
 	h.isFull = isWatched && c.Appendonly && h.disk.full.Load() && s.storage.Dispensable() < nearlyFull
 	if isWatched && c.Appendonly {
 		folder := shell.PathInDir(c, c.Appenddirname)
@@ -65,6 +71,7 @@ func (h *health) life() outlook.Life {
 	if !h.isWatched.Load() {
 		return l
 	}
+	l.Busy = h.lag.isBusy(clock.Now())
 	l.Illness, l.IllFor = h.s.strict.Illness()
 	if starved := h.pulse.starvedFor(); starved > 0 && !l.Illness.StopsWrites() {
 		l.Illness, l.IllFor = outlook.NoCPU, starved

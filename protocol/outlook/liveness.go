@@ -17,7 +17,10 @@ const LivenessOrder = "alive"
 // LivenessCommand asks a server whether it lives. It needs no right beyond those of a failover.
 func LivenessCommand() []string { return []string{"SLAVEOF", "SYNC", LivenessOrder} }
 
-const alivePrefix = "PONG "
+const alivePrefix, busySuffix = "PONG ", " busy"
+
+// BusySpan is how long [Life.Busy] outlasts its cause. A sentinel forgets a late answer sooner.
+const BusySpan = 3 * time.Second
 
 // Life is the answer to [LivenessCommand]. It fits a small packet, which passes a network that loses large ones.
 type Life struct {
@@ -27,13 +30,19 @@ type Life struct {
 	Illness Illness
 	// IllFor is how long an illness that stops writes has lasted.
 	IllFor time.Duration
+	// Busy says that the engine holds up its answers, as during a slow command, or has done so within [BusySpan]. Only a
+	// server with sync-serve-alone sets it.
+	Busy bool
 }
 
-// String is PONG <blocked> [<illness> <duration>], in milliseconds.
+// String is PONG <blocked> [<illness> <duration>] [busy], in milliseconds.
 func (l Life) String() string {
 	text := alivePrefix + strconv.FormatInt(l.Blocked.Milliseconds(), 10)
 	if l.Illness != Well {
 		text += " " + string(l.Illness) + " " + strconv.FormatInt(min(l.IllFor.Milliseconds(), math.MaxUint32), 10)
+	}
+	if l.Busy {
+		text += busySuffix
 	}
 	return text
 }
@@ -45,6 +54,7 @@ func ParseLife(text string) (l Life, ok bool) {
 	if !isAlive || !ok {
 		return Life{}, false
 	}
+	l.Busy = strings.Contains(text+" ", busySuffix+" ")
 	word, rest, _ := strings.Cut(rest, " ")
 	if illFor, _, isTimed := cutMilliseconds(rest); isTimed && Illness(word).Reason() != "" {
 		l.Illness, l.IllFor = Illness(word), illFor

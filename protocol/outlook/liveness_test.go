@@ -21,6 +21,8 @@ func TestParseLife(t *testing.T) {
 		"PONG 70 of a later release": {Blocked: blocked},
 		"PONG 70 unheard-of 1000":    {Blocked: blocked},
 		"PONG 70 aof 1000 and more":  {Blocked: blocked, Illness: outlook.AOFFails, IllFor: time.Second},
+		"PONG 70 busy":               {Blocked: blocked, Busy: true},
+		"PONG 0 aof 1000 busy more":  {Illness: outlook.AOFFails, IllFor: time.Second, Busy: true},
 		"PONG 0 low-memory 0":        {Illness: outlook.LowMemory},
 	} {
 		if got, ok := outlook.ParseLife(text); !ok || got != want {
@@ -36,7 +38,7 @@ func TestParseLife(t *testing.T) {
 
 func FuzzParseLife(f *testing.F) {
 	f.Add("PONG 70")
-	f.Add("PONG 0 memory 5")
+	f.Add("PONG 0 memory 5 busy")
 	f.Fuzz(func(t *testing.T, text string) {
 		life, _ := outlook.ParseLife(text)
 		if again, ok := outlook.ParseLife(life.String()); !ok || again != life {

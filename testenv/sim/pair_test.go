@@ -197,6 +197,28 @@ func TestPrimaryWhoseNetworkBlinksKeepsItsReplica(t *testing.T) {
 	}
 }
 
+// holdAnswers keeps the sentinels' command connections to s from moving for the duration away, as lost packets do.
+// Their liveness connections lose none.
+func (f *Fleet) holdAnswers(s *server, away time.Duration) {
+	for _, c := range s.conns {
+		if !c.detached {
+			c.dropped = true
+			f.After(away, func() { c.dropped = false })
+		}
+	}
+}
+
+// TestLossyPrimaryKeepsItsReplica has a primary blame its replica soon after some of its reports were late, although
+// it ran no slow command. Then it fails for good.
+func TestLossyPrimaryKeepsItsReplica(t *testing.T) {
+	f, a, b := duo(t, syncsEverySecond)
+	f.sever(a.addr(), b.addr(), false, time.Hour)
+	f.holdAnswers(a, 400*time.Millisecond)
+	f.Run(time.Second)
+	a.kill()
+	f.mustServeAlone(t, b)
+}
+
 // TestSlowCommandsDoNotTurnTheBlame breaks the link of a pair while the primary runs one slow read after another. Its
 // reports are late then, but its network is sound.
 func TestSlowCommandsDoNotTurnTheBlame(t *testing.T) {

@@ -17,13 +17,15 @@ type occupation struct {
 	busy bool
 	// diskSince is when a write to its disk began to hang, or 0 if it runs a command.
 	diskSince time.Duration
+	// until is when the engine goes on.
+	until time.Duration
 }
 
 // occupy has s run one command for the duration away.
 func (f *Fleet) occupy(s *server, away time.Duration) {
 	f.freeze(s, away)
 	f.Logf("%s is only busy", s.addr())
-	s.occupation.busy = true
+	s.occupation.busy, s.occupation.until = true, f.Now+away
 }
 
 // hangDisk has s wait for its disk for the duration away.
@@ -54,13 +56,14 @@ func (s *server) showsLife() bool {
 
 // alive is the answer on a liveness connection.
 func (s *server) alive() string {
-	if since := s.occupation.diskSince; s.isBusy() && since != 0 {
-		return outlook.Life{Blocked: s.w.Now - since}.String()
+	o := s.occupation
+	life := outlook.Life{Busy: s.check.f.Shape.Pair && o.busy && s.w.Now < o.until+outlook.BusySpan}
+	if s.isBusy() && o.diskSince != 0 {
+		life.Blocked = s.w.Now - o.diskSince
+	} else if ill := s.illness; s.minSync > 0 && ill.run == s.run() && s.w.Now < ill.until {
+		life.Illness, life.IllFor = ill.kind, s.w.Now-ill.since
 	}
-	if ill := s.illness; s.minSync > 0 && ill.run == s.run() && s.w.Now < ill.until {
-		return outlook.Life{Illness: ill.kind, IllFor: s.w.Now - ill.since}.String()
-	}
-	return outlook.Life{}.String()
+	return life.String()
 }
 
 // isUnread reports whether the far end reads nothing from c now.

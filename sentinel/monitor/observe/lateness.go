@@ -75,10 +75,11 @@ func (w *waits) wasLateWithin(span, now time.Duration) bool {
 // Lateness returns the longest recent wait for a strict-mode report, or 0 if none was late.
 func (s *Server) Lateness() time.Duration { return s.reports.longest(s.Fleet.Now) }
 
-// NetworkLateness is like Lateness, but 0 if a slow command explains the waits: the server has then answered in time on
-// its liveness connection. Without such a connection the two causes cannot be told apart.
+// NetworkLateness is like Lateness, but 0 if a slow command explains the waits: the server says on its liveness
+// connection that it has been busy, and has answered in time there. Without such a connection the two causes cannot be
+// told apart.
 func (s *Server) NetworkLateness() time.Duration {
-	if s.ShowsLife() && !s.liveness.answers.wasLateWithin(lossSpan, s.Fleet.Now) {
+	if s.ShowsLife() && s.liveness.life.Busy && !s.liveness.answers.wasLateWithin(lossSpan, s.Fleet.Now) {
 		return 0
 	}
 	return s.Lateness()
