@@ -45,10 +45,16 @@ func TestSetShrinksToOneOnlyWhereAllowed(t *testing.T) {
 	}
 }
 
-func TestLostStreamIsNoReasonToPromoteTheOnlyReplica(t *testing.T) {
-	for illness, successors := range map[outlook.Illness]int{outlook.StreamLost: 0, outlook.AOFFails: 1} {
-		if got := newPair().BetterOff(illness); len(got) != successors {
-			t.Errorf("%s: %d replicas would do better, want %d", illness, len(got), successors)
+func TestLostStreamPromotesTheOnlyReplicaOnlyIfThePrimaryIsLate(t *testing.T) {
+	for _, c := range []struct {
+		illness    outlook.Illness
+		isLate     bool
+		successors int
+	}{{outlook.StreamLost, false, 0}, {outlook.StreamLost, true, 1}, {outlook.AOFFails, false, 1}} {
+		v := newPair()
+		v.IsPrimaryLate = c.isLate
+		if got := v.BetterOff(c.illness); len(got) != c.successors {
+			t.Errorf("%+v: %d replicas would do better", c, len(got))
 		}
 	}
 }

@@ -13,27 +13,43 @@ import (
 // the replica would then leave the fleet on the broken machine, without a successor. So the sentinels act as the third
 // observer. Safety does not depend on this file.
 
-// watchBlame updates DoubtsPrimary. The primary has to prove itself with a fresh INFO, whose reply fills whole packets.
-// If its network has lately made it late, the replica must have been later: any server is a little late now and then.
+// watchBlame updates IsPrimaryLate and DoubtsPrimary. A primary that blames its replica has to prove itself with a
+// fresh INFO, whose reply fills whole packets.
 func (o *Owner) watchBlame() {
-	o.DoubtsPrimary = false
-	if !o.MayServeAlone() || !o.HasSilentMember() {
+	o.IsPrimaryLate, o.DoubtsPrimary = false, false
+	if !o.MayServeAlone() {
+		o.blamedAt = 0
+		return
+	}
+	primary := o.Observed(o.Primary)
+	leastLate, hasReplica := o.leastLateness()
+	// Any server is a little late now and then, so a replica that was later clears the primary.
+	lateness := primary.NetworkLateness()
+	o.IsPrimaryLate = hasReplica && lateness > 0 && lateness >= leastLate
+	if !o.HasSilentMember() {
 		o.blamedAt = 0
 		return
 	}
 	o.blamedAt = cmp.Or(o.blamedAt, o.fleet.Now)
-	primary := o.Observed(o.Primary)
-	isUnproven, lateness := primary.InfoAsked < o.blamedAt, primary.NetworkLateness()
+	isUnproven := primary.InfoAsked < o.blamedAt
 	if isUnproven {
 		primary.Ask(0)
 	}
-	o.DoubtsPrimary = o.find(func(s *Server) bool {
-		if s == o.Primary || !o.Electable(s) || !s.Answers {
-			return false
+	o.DoubtsPrimary = o.IsPrimaryLate || hasReplica && isUnproven
+}
+
+// leastLateness returns the lateness of the promptest replica that answers and could be promoted, if there is one.
+func (o *Owner) leastLateness() (least time.Duration, found bool) {
+	for n := range o.Servers {
+		s, replica := &o.Servers[n], o.observed[n]
+		if s == o.Primary || !o.Electable(s) || !s.Answers || !replica.Up() {
+			continue
 		}
-		replica := o.Observed(s)
-		return replica.Up() && (isUnproven || lateness > 0 && lateness >= replica.Lateness())
-	}) != nil
+		if lateness := replica.Lateness(); !found || lateness < least {
+			least, found = lateness, true
+		}
+	}
+	return least, found
 }
 
 // Shrinks reports whether r leaves the current primary alone, and how long this sentinel should then wait before it

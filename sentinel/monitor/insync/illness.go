@@ -30,7 +30,8 @@ func (v *Situation) BetterOff(illness outlook.Illness) []*Server {
 	}
 	return slices.DeleteFunc(able, func(s *Server) bool {
 		needed := v.Primary.Report.Min
-		if illness != outlook.StreamLost { // With one replica, a lost stream does not show which of the two is at fault.
+		// With one replica, a lost stream alone does not show which of the two is at fault.
+		if illness != outlook.StreamLost || v.IsPrimaryLate {
 			needed = v.replicasNeeded(s, needed)
 		}
 		return followers < needed || !v.Electable(s) || !s.isBetterOffThan(illness)

@@ -124,6 +124,9 @@ type Situation struct {
 	Settled bool
 	// AllowsAlone is set once every member of the group keeps the rules for an in-sync set of one; see alone.go.
 	AllowsAlone bool
+	// IsPrimaryLate is set while the network of a primary that may serve alone has lately kept this sentinel waiting, and
+	// no less than a replica has.
+	IsPrimaryLate bool
 	// DoubtsPrimary is set while the primary blames a replica, and this sentinel reaches that replica better than it.
 	DoubtsPrimary bool
 	// Leaving is the ill primary that is being replaced, or zero. Unfit is the same, but lasts until its successor has had

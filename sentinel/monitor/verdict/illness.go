@@ -73,6 +73,12 @@ func (j *Judge) illness(s *observe.Server) string {
 	return j.Owner.Leaving.Illness.Reason()
 }
 
+// skipsTurn reports whether this sentinel acts on a quorum of reports without waiting for the Raft leader. That may
+// share the machine of a pair's primary, and then cannot see whose fault a lost stream is.
+func (j *Judge) skipsTurn() bool {
+	return j.Owner.IsPrimaryLate && j.Owner.Leaving.Illness == outlook.StreamLost
+}
+
 // mayRecoverUntil returns until when a primary with a lost stream may be about to recover, or 0. The repair that has
 // brought a replica back reaches each stuck connection at another time.
 func (j *Judge) mayRecoverUntil() (until time.Duration) {

@@ -170,7 +170,7 @@ func (j *Judge) Propose() {
 // s is the current primary.
 func (j *Judge) proposeInTurn(s *observe.Server) {
 	f, p := j.Fleet, j.Fleet.Agreed
-	if records := j.tally(s); j.verdict.Come(f, len(records) > 0, 0) {
+	if records := j.tally(s); j.verdict.Come(f, len(records) > 0, 0) || len(records) > 0 && j.skipsTurn() {
 		j.Proposer.Offer(records...)
 		return
 	}
