@@ -3,7 +3,6 @@ package observe
 import (
 	"cmp"
 	"math"
-	"slices"
 	"time"
 
 	"valkey/protocol/syncset"
@@ -12,36 +11,33 @@ import (
 const (
 	// lateAfter is how long an answer may take before it is late. That is less than TCP needs to repeat a lost packet.
 	lateAfter = 150 * time.Millisecond
-	// LatenessSpan is how long a late answer counts against its server.
-	LatenessSpan = 2 * syncset.Lease
+	// LatenessSpan is how long one late answer counts against its server. The spans of several add up to at most
+	// latenessSpanMax, since a lossy network can go for seconds without losing one of a sentinel's few packets.
+	LatenessSpan    = 2 * syncset.Lease
+	latenessSpanMax = 5 * LatenessSpan
 	// latenessHalfLife lets a present fault outweigh a longer delay that has passed.
 	latenessHalfLife = syncset.Lease / 2
-	// lossSpan is how long a late answer on the liveness connection shows a bad network. That connection carries few
-	// packets, so on a lossy network it can go for seconds without losing one.
-	lossSpan = 15 * time.Second
 )
 
 // waits remembers how long a server has lately taken to answer one kind of question.
 type waits struct {
-	// late lists the answers that arrived late, oldest first.
-	late []lateAnswer
 	// wantedAt is when the present wait began, or 0.
 	wantedAt time.Duration
-	// lastLateAt is when the last late answer arrived, or 0.
-	lastLateAt time.Duration
+	// peak is the result of longest at peakAt, when the last late answer arrived. It is forgotten at forgetAt.
+	peak, peakAt, forgetAt time.Duration
 }
-
-type lateAnswer struct{ arrivedAt, delay time.Duration }
 
 // begin notes that an answer is wanted. The wait goes on while a lost connection is replaced.
 func (w *waits) begin(now time.Duration) { w.wantedAt = cmp.Or(w.wantedAt, now) }
 
-// end records how late the answer is that has just arrived.
-func (w *waits) end(now time.Duration) {
-	w.late = slices.DeleteFunc(w.late, func(a lateAnswer) bool { return now-a.arrivedAt >= LatenessSpan })
-	if delay := w.overdue(now); delay > 0 {
-		w.late = append(w.late, lateAnswer{now, delay})
-		w.lastLateAt = now
+// end records how late the answer is that has just arrived. The span of an excused delay is not added to the others.
+func (w *waits) end(now time.Duration, isExcused bool) {
+	if w.overdue(now) > 0 {
+		w.peak, w.peakAt = w.longest(now), now
+		if !isExcused {
+			w.forgetAt = min(w.forgetAt+LatenessSpan, now+latenessSpanMax)
+		}
+		w.forgetAt = max(w.forgetAt, now+LatenessSpan)
 	}
 	w.wantedAt = 0
 }
@@ -57,30 +53,26 @@ func (w *waits) overdue(now time.Duration) time.Duration {
 // longest returns the longest recent wait, or 0 if no answer was late. A wait counts in full while it lasts, and then
 // fades.
 func (w *waits) longest(now time.Duration) time.Duration {
-	longest := w.overdue(now)
-	for _, a := range w.late {
-		if age := now - a.arrivedAt; age < LatenessSpan {
-			weight := math.Exp2(-age.Seconds() / latenessHalfLife.Seconds())
-			longest = max(longest, time.Duration(weight*float64(a.delay)))
-		}
+	if now >= w.forgetAt {
+		return w.overdue(now)
 	}
-	return longest
-}
-
-// wasLateWithin reports whether an answer is late now, or has been within span.
-func (w *waits) wasLateWithin(span, now time.Duration) bool {
-	return w.overdue(now) > 0 || w.lastLateAt != 0 && now-w.lastLateAt < span
+	weight := math.Exp2(-(now - w.peakAt).Seconds() / latenessHalfLife.Seconds())
+	return max(w.overdue(now), time.Duration(weight*float64(w.peak)))
 }
 
 // Lateness returns the longest recent wait for a strict-mode report, or 0 if none was late.
 func (s *Server) Lateness() time.Duration { return s.reports.longest(s.Fleet.Now) }
 
-// NetworkLateness is like Lateness, but 0 if a slow command explains the waits: the server says on its liveness
-// connection that it has been busy, and has answered in time there. Without such a connection the two causes cannot be
-// told apart.
+// NetworkLateness is like Lateness, but 0 if a slow command explains the waits.
 func (s *Server) NetworkLateness() time.Duration {
-	if s.ShowsLife() && s.liveness.life.Busy && !s.liveness.answers.wasLateWithin(lossSpan, s.Fleet.Now) {
+	if s.isMerelyBusy() {
 		return 0
 	}
 	return s.Lateness()
+}
+
+// isMerelyBusy reports whether the server says on its liveness connection that it has been busy, and has answered in
+// time there. Without such a connection a slow command cannot be told from a slow network.
+func (s *Server) isMerelyBusy() bool {
+	return s.ShowsLife() && s.liveness.life.Busy && s.liveness.answers.longest(s.Fleet.Now) == 0
 }

@@ -140,7 +140,7 @@ func (l *liveness) connected() {}
 
 func (l *liveness) ponged(text string, gap time.Duration) {
 	s, isBack := l.server, l.isStale()
-	l.answers.end(s.Fleet.Now)
+	l.answers.end(s.Fleet.Now, false)
 	if life, ok := outlook.ParseLife(text); ok {
 		l.heardAt, l.life = s.Fleet.Now, life
 		if life.Illness != outlook.Well {

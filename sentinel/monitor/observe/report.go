@@ -80,7 +80,7 @@ func (s *Server) ForgetReports() {
 // reported handles the reply r to a strict-mode order that was sent at asked.
 func (s *Server) reported(r Reply, asked time.Duration) {
 	s.awaiting = false
-	s.reports.end(s.Fleet.Now)
+	s.reports.end(s.Fleet.Now, s.isMerelyBusy())
 	report, err := syncset.ParseReport(r.Text)
 	unaware := err != nil && s.MinSync == 0 && strings.HasPrefix(r.Text, "-ERR") && !Forbidden(r.Text)
 	s.note(Reporting, "")
