@@ -231,4 +231,7 @@ func (w *watch) addSet(r *record) {
 	if o.MayServeAlone() {
 		r.text("sync-serve-alone", "yes")
 	}
+	if set := w.setUpdater.ShrinksTo(); !set.IsZero() {
+		r.text(observe.ShrinkField, set.String())
+	}
 }

@@ -26,14 +26,14 @@ const syncsAlways, syncsEverySecond = 1, 2
 // duo returns a settled fleet of two servers, of which a is the primary.
 func duo(t *testing.T, seed uint64) (f *Fleet, a, b *server) {
 	t.Helper()
-	f = aloneAllowed(t, seed, 1)
+	f = aloneAllowed(t, seed, 1, 2)
 	return f, f.Servers[0], f.Servers[1]
 }
 
-func aloneAllowed(t *testing.T, seed uint64, replicas int) *Fleet {
+func aloneAllowed(t *testing.T, seed uint64, replicas, quorum int) *Fleet {
 	t.Helper()
 	f := begin(t, Shape{
-		Seed: seed, Sentinels: 3, Primaries: 1, Replicas: replicas, Quorum: 2, DownAfter: time.Second,
+		Seed: seed, Sentinels: 3, Primaries: 1, Replicas: replicas, Quorum: quorum, DownAfter: time.Second,
 		RecoverWithin: 1500 * time.Millisecond, Timeout: 10 * time.Second, MinSync: 1, Pair: true,
 	})
 	f.Run(15 * time.Second)
@@ -122,7 +122,7 @@ func TestFormerLoneServerDoesNotResume(t *testing.T) {
 // TestClaimPassesOverNoServerThatMayBeAlone is a power cut after which one of three stays off. Without
 // sync-serve-alone the other two would resume.
 func TestClaimPassesOverNoServerThatMayBeAlone(t *testing.T) {
-	f := aloneAllowed(t, syncsAlways, 2)
+	f := aloneAllowed(t, syncsAlways, 2, 2)
 	off := f.Servers[2]
 	f.cutAllPower(off)
 	f.mustWait(t, "sync-waits")
@@ -206,6 +206,49 @@ func (f *Fleet) holdAnswers(s *server, away time.Duration) {
 			f.After(away, func() { c.dropped = false })
 		}
 	}
+}
+
+// TestOneSentinelCannotLeaveThePrimaryAlone cuts the primary and a sentinel off from most of the fleet, as when they
+// share a machine but no address. That sentinel still reaches the group, and has no reason to doubt the primary.
+func TestOneSentinelCannotLeaveThePrimaryAlone(t *testing.T) {
+	for beside := range 3 {
+		f, a, b := duo(t, syncsEverySecond)
+		f.sever(a.addr(), b.addr(), false, time.Hour)
+		f.sever(f.Nodes[beside].addr(), b.addr(), false, time.Hour)
+		for i, n := range f.Nodes {
+			if i != beside {
+				f.sever(n.addr(), a.addr(), false, time.Hour)
+			}
+		}
+		f.mustServeAlone(t, b)
+	}
+}
+
+// TestOneSentinelCannotOutwaitTheOthers has a primary that two sentinels reach only now and then. The third has no
+// reason to doubt it, and with a quorum of three no failover begins.
+func TestOneSentinelCannotOutwaitTheOthers(t *testing.T) {
+	f := aloneAllowed(t, syncsEverySecond, 1, 3)
+	a, b := f.Servers[0], f.Servers[1]
+	f.sever(a.addr(), b.addr(), false, time.Hour)
+	for range 30 {
+		for _, n := range f.Nodes[1:] {
+			f.sever(n.addr(), a.addr(), false, 300*time.Millisecond)
+		}
+		f.Run(320 * time.Millisecond)
+		f.must(t, !a.strict.rules.IsAlone(), "the primary has dropped its replica")
+	}
+	a.kill()
+	f.mustServeAlone(t, b)
+}
+
+// TestOneSentinelActsIfNoOtherCanAgree has one sentinel down, and another cut off from the primary with the replica.
+func TestOneSentinelActsIfNoOtherCanAgree(t *testing.T) {
+	f, a, b := duo(t, syncsEverySecond)
+	f.Nodes[0].kill()
+	f.Run(5 * time.Second)
+	f.sever(a.addr(), b.addr(), false, time.Hour)
+	f.sever(a.addr(), f.Nodes[1].addr(), false, time.Hour)
+	f.mustServeAlone(t, a)
 }
 
 // TestLossyPrimaryKeepsItsReplica has a primary blame its replica soon after some of its reports were late, although

@@ -52,9 +52,13 @@ type SetUpdater struct {
 	// urgentSince is when clients began to wait for a decision of the group; 0 while none do.
 	urgentSince time.Duration
 	hurriedAt   time.Duration
-	// shrinksSince is when an in-sync set of one became due; 0 while none is.
+	// shrinksTo is the number of the in-sync set of one that has been due from the time shrinksSince, or zero.
+	shrinksTo    syncset.Number
 	shrinksSince time.Duration
 }
+
+// ShrinksTo returns the number of the set with which this sentinel wants to leave the primary alone, or zero.
+func (u *SetUpdater) ShrinksTo() syncset.Number { return u.shrinksTo }
 
 // Run proposes and sends whatever in-sync set changes are due. It does nothing for a fleet without strict servers.
 func (u *SetUpdater) Run() {
@@ -75,6 +79,7 @@ func (u *SetUpdater) Run() {
 		o.Observed(s).Instruct(order, u.period(s))
 	}
 	if !acts {
+		u.shrinksTo = syncset.Number{}
 		return
 	}
 	r := o.Due(j.Outsiders.Rival().Kind == warning.GroupFirst)
@@ -108,16 +113,15 @@ func (u *SetUpdater) hurry() {
 }
 
 // mayPropose reports whether this sentinel should now propose r, which may be nil. For a set that leaves the primary
-// alone the sentinels do not take turns, since the first in line may be one that has to wait.
+// alone the sentinels do not take turns, since the first in line may be one that disagrees.
 func (u *SetUpdater) mayPropose(r ledger.Record) bool {
-	f := u.Judge.Fleet
-	wait, shrinks := u.Judge.Owner.Shrinks(r)
-	if !shrinks {
-		u.shrinksSince = 0
+	if set := u.Judge.Owner.Shrinks(r); set != u.shrinksTo {
+		u.shrinksTo, u.shrinksSince = set, u.Judge.Fleet.Now
+	}
+	if u.shrinksTo.IsZero() {
 		return u.turn(&u.proposing, r != nil)
 	}
-	u.shrinksSince = cmp.Or(u.shrinksSince, f.Now)
-	return f.Timer.Due(u.shrinksSince + wait)
+	return u.Judge.Owner.MayShrink(u.shrinksTo, u.shrinksSince)
 }
 
 // turn reports whether this sentinel should now make a needed proposal that any sentinel could make; t staggers them.

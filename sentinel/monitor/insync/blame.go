@@ -2,9 +2,9 @@ package insync
 
 import (
 	"cmp"
-	"slices"
 	"time"
 
+	"valkey/protocol/syncset"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor/observe"
 )
@@ -52,19 +52,31 @@ func (o *Owner) leastLateness() (least time.Duration, found bool) {
 	return least, found
 }
 
-// Shrinks reports whether r leaves the current primary alone, and how long this sentinel should then wait before it
-// proposes r. One on the primary's machine shares its network, and cannot judge it. It acts only if the others have
-// neither done so nor found the primary down.
-func (o *Owner) Shrinks(r ledger.Record) (wait time.Duration, shrinks bool) {
+// Shrinks returns the number of the in-sync set in r if that set leaves the current primary alone, and otherwise zero.
+func (o *Owner) Shrinks(r ledger.Record) (set syncset.Number) {
 	issue, ok := r.(*ledger.Issue)
 	if !ok || !issue.Set.IsOfOne() || o.Agreed.Set.IsOfOne() || !o.Leads() {
-		return 0, false
+		return set
 	}
-	f, primary := o.fleet, o.Observed(o.Primary)
-	isBeside := func(host string) bool { return f.Same(ledger.Addr{Host: host, Port: primary.Addr.Port}, primary.Addr) }
-	isElsewhere := func(p *observe.Peer) bool { return !isBeside(p.Addr.Host) }
-	if isBeside(primary.OwnHost()) && slices.ContainsFunc(f.Peers, isElsewhere) {
-		return f.Config.DownAfter + observe.LatenessSpan, true
+	return issue.Set.Number
+}
+
+// MayShrink reports whether this sentinel should now propose the set of one that it has wanted from the time since. It
+// may share the primary's machine, and so its view of the network. Addresses do not show that in containers, so a
+// second sentinel has to agree. As that one may be down, it is also enough that no majority has objected for a while.
+func (o *Owner) MayShrink(set syncset.Number, since time.Duration) bool {
+	f, members, objections := o.fleet, 1, 0
+	for _, p := range f.Peers {
+		if !p.Member() {
+			continue
+		}
+		if p.Seconds(set, since) {
+			return true
+		}
+		members++
+		if p.Objects(since) {
+			objections++
+		}
 	}
-	return 0, true
+	return members == 1 || objections <= members/2 && f.Timer.Due(since+f.Config.DownAfter+observe.LatenessSpan)
 }

@@ -79,6 +79,8 @@ type Peer struct {
 	// RegisterBy is the time from which the ledger should list the peer as a watcher; 0 if it cannot be expected to.
 	// Package rollcall sets it.
 	RegisterBy time.Duration
+
+	opinion opinion
 }
 
 // View is how another sentinel sees the primary, by its reply to SENTINEL PRIMARY.
