@@ -77,6 +77,16 @@ func (x *rehearsed) addTieBreaker(ctx context.Context, d *directory, f *fleet) e
 			remedy: remedy})
 		return nil
 	}
+	// A sentinel outside the group, such as Valkey's, is listed as a peer but cannot break a tie.
+	status, err := f.asked.Record("SENTINEL", "QUORUM", "STATUS")
+	if voters := int(status.Int("voters")); err != nil {
+		x.addUntried(fmt.Sprintf("%s: how many sentinels vote (%v)", f.name, err))
+	} else if voters < sentinelsForPair {
+		x.addGap(&gap{
+			problem: fmt.Sprintf("%d of the %d sentinels of %s vote, so it has no tie-breaker", voters, count, f.name),
+			remedy:  "run this product's sentinel on all three machines, and wait until each has joined the group",
+		})
+	}
 	var all machines
 	if err := all.add(ctx, f, d.sentinels); err != nil {
 		return err

@@ -180,6 +180,23 @@ func TestCheckFindsAPairWithoutATieBreaker(t *testing.T) {
 	op.findsGap("has 2 sentinels, and so no tie-breaker")
 }
 
+func TestCheckFindsAStockTieBreaker(t *testing.T) {
+	t.Parallel()
+	stock := testenv.Valkey.Tool(t, "valkey-sentinel")
+	f := ha.Prepare(t, ha.Options{Strict: true, Pair: true})
+	f.Sentinels[2].Program = stock
+	op := &operator{Fleet: f, t: t, cli: testenv.Ours.Tool(t, "valkey-cli")}
+	name := op.file(f.Sentinels[2], "node.conf")
+	isOurs := func(line string) bool {
+		return strings.HasPrefix(line, "sentinel close-when-isolated") || strings.HasPrefix(line, "sentinel recover-within")
+	}
+	lines := slices.DeleteFunc(strings.Split(op.read(name), "\n"), isOurs)
+	op.check(os.WriteFile(name, []byte(strings.Join(lines, "\n")), 0o600))
+	op.check(f.StartServers(t.Context()))
+	op.check(f.Start(f.Sentinels...))
+	op.findsGap("2 of the 3 sentinels of " + ha.Name + " vote")
+}
+
 func TestThreeCopiesBecomeTwoAndThreeAgain(t *testing.T) {
 	t.Parallel()
 	// forget-retired waits until the sentinels find the stopped server down.
