@@ -33,9 +33,9 @@ type backup struct {
 	// series is the folder of dated backups. It is nil without --keep.
 	series *dumps.Series
 	draft  *dumps.Draft
-	// larger names an earlier backup that has much more data than the new dump, and so must be kept. It is "" if there is
-	// none.
-	larger string
+	// larger names an earlier backup that may have data which the new dump lacks, and so must be kept. It is "" if there
+	// is none. surplus says what data.
+	larger, surplus string
 }
 
 // planBackup plans the backup task. Unlike other tasks it needs only one server with data, since a fleet in trouble
@@ -269,8 +269,10 @@ func (b *backup) check(ctx context.Context) (err error) {
 }
 
 // compare records the latest readable backup in b.larger if the new dump is much smaller, so that the backup is kept.
-// Otherwise a scheduled backup after a FLUSHALL could destroy the file that can undo it. Damaged files are skipped.
+// Otherwise a scheduled backup after a FLUSHALL could destroy the file that can undo it. The same goes for a dump
+// that may lack what one server of a pair took alone. Damaged files are skipped.
 func (b *backup) compare(ctx context.Context) (err error) {
+	const muchMore = "much more data than this one"
 	earlier := []string{b.destination}
 	if b.series != nil {
 		if earlier, err = b.series.Files(); err != nil {
@@ -280,13 +282,15 @@ func (b *backup) compare(ctx context.Context) (err error) {
 	for _, name := range earlier {
 		switch former, err := b.files.VerifyFile(ctx, name); {
 		case errors.Is(err, os.ErrPermission) && b.series != nil:
-			b.larger = name // Keep another user's file, which may be the last good backup.
+			b.larger, b.surplus = name, muchMore // Keep another user's file, which may be the last good backup.
 		case err != nil:
 			continue
 		case b.series == nil && b.dump.Keys() == 0 && former.Keys() > 0:
 			return fmt.Errorf("the fleet has no keys, and %s has %d: choose another name", name, former.Keys())
 		case b.dump.HasShrunkFrom(former):
-			b.larger = name
+			b.larger, b.surplus = name, muchMore
+		case b.dump.MayLackLoneWrites(former):
+			b.larger, b.surplus = name, "the only copy of writes that one server took alone"
 		}
 		break
 	}
@@ -308,7 +312,7 @@ func (b *backup) install(ctx context.Context) error {
 				return err
 			}
 		}
-		b.ui.Say("Note: the former backup may have much more data than this one, so it is kept as %s", kept)
+		b.ui.Say("Note: the former backup may have %s, so it is kept as %s", b.surplus, kept)
 	}
 	return b.draft.Install()
 }

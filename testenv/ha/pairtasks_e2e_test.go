@@ -141,6 +141,38 @@ func TestToolsShowAndSpareALoneServer(t *testing.T) {
 	application.Check(t, "the replacement")
 }
 
+// TestBackupKeepsTheOnlyCopyOfLoneWrites replaces one file again and again. Only the stale server's dump lacks writes.
+func TestBackupKeepsTheOnlyCopyOfLoneWrites(t *testing.T) {
+	t.Parallel()
+	op := operatePair(t, ha.Options{})
+	file := filepath.Join(t.TempDir(), "nightly.rdb")
+	backUp := func(wantKept int) {
+		t.Helper()
+		op.succeeds("backup", file, "--yes")
+		if kept, _ := filepath.Glob(file + ".until-*"); len(kept) != wantKept {
+			t.Fatalf("kept %q, want %d files", kept, wantKept)
+		}
+	}
+	op.ask(op.Settle(t), "SET", "key", "paired")
+	lone, stale := op.leaveAlone()
+	backUp(0)
+	backUp(0)
+	op.check(op.Start(stale))
+	op.succeeds("wait-healthy", "--servers", addressList(op.Servers...))
+	backUp(0)
+
+	op.leaveAlone()
+	op.ask(lone, "SET", "key", "alone")
+	backUp(0)
+	op.check(op.Kill(syscall.SIGKILL, lone))
+	op.check(op.Start(stale))
+	for _, s := range op.Sentinels {
+		op.awaitReply(s, "[sync-waits]", "SENTINEL", "MASTER", ha.Name)
+	}
+	backUp(1)
+	backUp(1)
+}
+
 func TestCheckFindsWhatDefeatsAPair(t *testing.T) {
 	t.Parallel()
 	op := operatePair(t, ha.Options{})

@@ -312,7 +312,7 @@ var rooms = []room{
 	}},
 	{path: "cli/dumps", floor: 4, may: []string{
 		"cli/client", "cli/manual", "cli/remote", "cli/report", "cli/sentinels", "store/...", "internal/vfs",
-		"internal/datafile",
+		"internal/datafile", "protocol/syncset",
 	}},
 	{path: "cli/scandump", floor: 4, may: []string{
 		"cli/client", "cli/dumps", "cli/report", "cli/sentinels", "frontend/resp", "store/...",
