@@ -79,7 +79,8 @@ func (x *rehearsed) addTieBreaker(ctx context.Context, d *directory, f *fleet) e
 	}
 	// A sentinel outside the group, such as Valkey's, is listed as a peer but cannot break a tie.
 	status, err := f.asked.Record("SENTINEL", "QUORUM", "STATUS")
-	if voters := int(status.Int("voters")); err != nil {
+	voters := int(status.Int("voters"))
+	if err != nil {
 		x.addUntried(fmt.Sprintf("%s: how many sentinels vote (%v)", f.name, err))
 	} else if voters < sentinelsForPair {
 		x.addGap(&gap{
