@@ -126,7 +126,7 @@ func TestSlowCatchUpBecomesAFullSync(t *testing.T) {
 	says(t, primary, "OK", "CONFIG", "RESETSTAT")
 	f.must(f.Kill(syscall.SIGKILL, away))
 	f.write(primary, 4)
-	const slow = `if server.call('INFO', 'replication'):find('catching_up') then for n = 1, 2e7 do end end`
+	const slow = `if server.call('INFO', 'replication'):find('catching_up') then for n = 1, 5e6 do end end`
 	for range 500 { // They are within the backlog, from which the replica must not resume either.
 		says(t, primary, "OK", "DEBUG", "REPLICATE", "EVAL", slow, 0)
 	}
