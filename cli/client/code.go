@@ -20,6 +20,7 @@ const (
 	PromotionRenamed  Code = "promotion-renamed"
 	ReplicationDenied Code = "replication-denied"
 	SyncAlone         Code = "sync-alone"
+	SyncLoneLost      Code = "sync-lone-lost"
 	SyncNoSpare       Code = "sync-no-spare"
 	SyncOlderSentinel Code = "sync-older-sentinel"
 	SyncWaits         Code = "sync-waits"

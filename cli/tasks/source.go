@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"valkey/cli/client"
 	"valkey/cli/dumps"
 	"valkey/cli/remote"
 	"valkey/cli/retry"
@@ -72,6 +73,13 @@ func (f *fleet) currentSource(preferred *remote.Node, patient bool) (source, err
 		return source{}, err
 	}
 	since := dumps.PositionOf(f.primary)
+	if client.SyncLoneLost.In(sentinels.Obstacle(f.record)) {
+		caveat := fmt.Sprintf("the fleet waits with [%s], so %s may have lost writes", client.SyncLoneLost, f.primary)
+		if keysOf(f.primary) == 0 {
+			return source{}, errors.New(caveat)
+		}
+		return source{Node: f.primary, since: since, caveat: caveat, mayBeStale: true}, nil
+	}
 	if slices.Contains(f.replicas, preferred) && f.checkReplica(preferred) == nil {
 		return source{Node: preferred, since: since}, nil
 	}

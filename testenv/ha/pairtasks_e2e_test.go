@@ -171,6 +171,14 @@ func TestBackupKeepsTheOnlyCopyOfLoneWrites(t *testing.T) {
 	}
 	backUp(1)
 	backUp(1)
+
+	op.empty(lone, stale)
+	op.check(op.Configure(lone, "replicaof no one"))
+	op.check(op.Start(lone))
+	for _, s := range op.Sentinels {
+		op.awaitReply(s, "[sync-lone-lost]", "SENTINEL", "MASTER", ha.Name)
+	}
+	op.prints("from "+stale.Addr, "backup", file+".new", "--yes")
 }
 
 func TestCheckFindsWhatDefeatsAPair(t *testing.T) {
