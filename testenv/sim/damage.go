@@ -80,7 +80,8 @@ func (f *Fleet) damageFile(t target) {
 
 // acceptDamage makes the operator use FAILOVER FORCE if CKQUORUM reports damaged data. CKQUORUM may report that only if
 // no good copy is left. A copy that has missed the group's last in-sync set is not good, as it may lack writes that a
-// damaged file has. Neither is one that has crashed under appendfsync everysec.
+// damaged file has. Neither is one that has crashed under appendfsync everysec, or that has only followed a server
+// which served alone, and so did not wait for it.
 func (f *Fleet) acceptDamage() {
 	n := f.leader()
 	if f.Shape.MinSync == 0 || n == nil || f.Now-f.tidied < forkNoticed {
@@ -89,10 +90,13 @@ func (f *Fleet) acceptDamage() {
 	if u, _ := n.mon.Usable(name(0)); !strings.Contains(u.Why, warning.SyncDamaged.Code) {
 		return
 	}
-	last := n.book.Primary(name(0)).Sync.Set.Number
+	last := n.book.Primary(name(0)).Sync.Set
 	good := func(s *server) bool {
 		mayLackTail := s.syncsLate && s.forgotAt >= f.check.promises.writtenAt
-		return s.last != nil && !mayLackTail && n.watches(name(0), s.addr()) && !last.Above(s.last.set.Number)
+		if mayLackTail || last.IsOfOne() && last.Primary().Address != s.addr() {
+			return false
+		}
+		return s.last != nil && n.watches(name(0), s.addr()) && !last.Number.Above(s.last.set.Number)
 	}
 	f.check.failUnless(writesResume, damageAccepted.when(!slices.ContainsFunc(f.Servers, good)),
 		"a damaged file stops the fleet")
