@@ -178,6 +178,7 @@ func TestBackupKeepsTheOnlyCopyOfLoneWrites(t *testing.T) {
 	for _, s := range op.Sentinels {
 		op.awaitReply(s, "[sync-lone-lost]", "SENTINEL", "MASTER", ha.Name)
 	}
+	op.fails("--yes", "backup", file+".new")
 	op.prints("from "+stale.Addr, "backup", file+".new", "--yes")
 }
 
@@ -189,6 +190,9 @@ func TestCheckFindsWhatDefeatsAPair(t *testing.T) {
 		op.findsGap(n.Addr + " lacks sync-serve-alone")
 		for _, s := range op.Sentinels { // rolling goes by their view, which follows the servers' next report.
 			says(t, s, "without the machine of", "SENTINEL", "MASTER", ha.Name)
+		}
+		if n != op.namedPrimary() {
+			says(t, op.Sentinels[0], "[sync-no-spare]", "SENTINEL", "CKQUORUM", ha.Name)
 		}
 		op.fails("Nothing was changed", "rolling", "--exec", "true {host}", "--timeout", "2")
 		op.succeeds("configure", "sync-serve-alone", "yes")
