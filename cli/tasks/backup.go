@@ -34,8 +34,10 @@ type backup struct {
 	series *dumps.Series
 	draft  *dumps.Draft
 	// larger names an earlier backup that may have data which the new dump lacks, and so must be kept. It is "" if there
-	// is none. surplus says what data.
-	larger, surplus string
+	// is none.
+	larger string
+	// surplus describes that data in the note for the operator.
+	surplus string
 }
 
 // planBackup plans the backup task. Unlike other tasks it needs only one server with data, since a fleet in trouble

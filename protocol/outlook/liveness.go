@@ -19,7 +19,7 @@ func LivenessCommand() []string { return []string{"SLAVEOF", "SYNC", LivenessOrd
 
 const alivePrefix, busySuffix = "PONG ", " busy"
 
-// BusySpan is how long [Life.Busy] outlasts its cause. A sentinel forgets a late answer sooner.
+// BusySpan is how long [Life.Busy] outlasts its cause. A sentinel forgets the answers that it delayed sooner.
 const BusySpan = 3 * time.Second
 
 // Life is the answer to [LivenessCommand]. It fits a small packet, which passes a network that loses large ones.

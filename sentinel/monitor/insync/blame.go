@@ -70,7 +70,7 @@ func (o *Owner) MayShrink(set syncset.Number, since time.Duration) bool {
 		if !p.Member() {
 			continue
 		}
-		if p.Seconds(set, since) {
+		if p.Agrees(set, since) {
 			return true
 		}
 		members++

@@ -26,9 +26,9 @@ type opinion struct {
 	isWithheld bool
 }
 
-// Seconds reports whether the peer wants to issue the in-sync set with the given number, by a question that was sent at
+// Agrees reports whether the peer wants to issue the in-sync set with the given number, by a question that was sent at
 // since or later. Otherwise it asks again when that is due. A peer that may not be asked is taken to agree.
-func (p *Peer) Seconds(set syncset.Number, since time.Duration) bool {
+func (p *Peer) Agrees(set syncset.Number, since time.Duration) bool {
 	f, o := p.Fleet, &p.opinion
 	if o.answeredAt >= since && (o.isWithheld || o.wanted == set.String()) {
 		return true
@@ -40,13 +40,15 @@ func (p *Peer) Seconds(set syncset.Number, since time.Duration) bool {
 	asked := f.Now
 	o.askedAt = asked
 	p.request(func(r Reply) {
-		o.answeredAt, o.wanted, o.isWithheld = asked, r.fields()[ShrinkField], Forbidden(r.Text)
+		o.answeredAt = asked
+		o.wanted = r.fields()[ShrinkField]
+		o.isWithheld = Forbidden(r.Text)
 	}, []string{"SENTINEL", "MASTER", f.Name})
 	return false
 }
 
 // Objects reports whether the peer has lately answered a question that was sent at since or later. That is an objection
-// if [Peer.Seconds] is false.
+// if [Peer.Agrees] is false.
 func (p *Peer) Objects(since time.Duration) bool {
 	return p.opinion.answeredAt >= max(since, p.Fleet.Now-objectionLasts)
 }
