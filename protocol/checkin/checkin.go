@@ -126,6 +126,21 @@ type Report struct {
 	HasServed bool `json:"served,omitempty"`
 	// HasAnonymous is set, during a move, if a client uses the old server without a login, or has just done so.
 	HasAnonymous bool `json:"anonymous,omitempty"`
+
+	// Cluster is set if it has a port for each shard. It then reports to each shard, and Port is that shard's.
+	Cluster *Cluster `json:"cluster,omitempty"`
+}
+
+// Cluster says how far a front port has come with the ports of a cluster's shards.
+type Cluster struct {
+	// Version is that of the shardlist.Ports which it follows.
+	Version uint64 `json:"version"`
+	// Unserved has the places in that list whose shard would not serve a new client, or has yet to be tried.
+	Unserved []uint16 `json:"unserved,omitempty"`
+	// IsClosed is set if it cannot listen on Report.Port.
+	IsClosed bool `json:"closed,omitempty"`
+	// IsBypassed is set if the primary is too old to redirect clients to the front port.
+	IsBypassed bool `json:"bypassed,omitempty"`
 }
 
 func (r *Report) String() string {

@@ -14,6 +14,7 @@ const (
 	Pings                       // release 0.7.0
 	Migration                   // release 0.8.0: streams can continue on another link
 	Challenges                  // the server holds what arrives after an outage until the front port has answered
+	ShardPorts                  // the server redirects a cluster's clients to the ports of their front port
 )
 
 // A front port announces its level in the high bits of a link's number. Older servers take those as a part of the
@@ -29,6 +30,7 @@ const (
 	pingsWord      = " PINGS"
 	migrationWord  = " MIGRATION"
 	challengesWord = " CHALLENGES" + migrationWord
+	shardPortsWord = " SHARDS" + challengesWord
 )
 
 // LinkAnswer returns the line with which a server that has so many event loops accepts the link with that number.
@@ -36,7 +38,7 @@ func LinkAnswer(number uint32, loops int) []byte {
 	line := strconv.AppendInt([]byte(LinkOK), int64(loops), 10)
 	switch {
 	case number&AsksForMigration == AsksForMigration:
-		line = append(line, challengesWord...)
+		line = append(line, shardPortsWord...)
 	case number&asksForPings != 0:
 		line = append(line, pingsWord...)
 	}
@@ -48,6 +50,8 @@ func ParseLinkAnswer(line string) (loops int, level LinkLevel, ok bool) {
 	text, ok := strings.CutPrefix(line, LinkOK)
 	text = strings.TrimSpace(text)
 	switch {
+	case strings.HasSuffix(text, shardPortsWord):
+		level = ShardPorts
 	case strings.HasSuffix(text, challengesWord):
 		level = Challenges
 	case strings.HasSuffix(text, migrationWord):

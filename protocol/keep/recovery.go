@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"valkey/frontend/resp"
+	"valkey/internal/hosts"
 )
 
 // RecoveryTokenBytes is the length of a RecoveryToken.
@@ -27,7 +28,16 @@ type Terms struct {
 	// Deltas says that the front port understands a Delta and KindObstacle. Those up to 0.7.0 do not.
 	Deltas bool `json:"deltas,omitempty"`
 
+	// Entrance is set by a front port that has a port for each shard of a cluster.
+	Entrance Entrance `json:"entrance,omitzero"`
+
 	Recovery *Recovery `json:"recovery,omitempty"`
+}
+
+// Entrance is where a client has reached its front port. It finds the other shards at that host too.
+type Entrance struct {
+	Host string `json:"host"`
+	Port uint16 `json:"port"`
 }
 
 // Recovery asks a new primary which of a session's requests have run since its last recovery point. Most fields are
@@ -63,7 +73,8 @@ func (t Terms) Greeting(word string) []byte {
 // ParseTerms parses the last argument of a request made by Terms.Greeting.
 func ParseTerms(text []byte) (t Terms, ok bool) {
 	err := json.Unmarshal(text, &t)
-	return t, err == nil && t.WaitMs >= 0
+	isHost := t.Entrance == Entrance{} || hosts.IsHost(t.Entrance.Host, true) // The host goes into lines of replies.
+	return t, err == nil && t.WaitMs >= 0 && isHost
 }
 
 // Outcome is a new primary's answer to a Recovery. It is zero if the session has made no write since its recovery

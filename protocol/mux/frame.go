@@ -8,8 +8,8 @@ import (
 // Kind is the first byte of a frame.
 type Kind byte
 
-// The kinds of frames. Only a front port sends KindOpen, KindEnd, KindConfirm, KindNote, KindPing, KindDrop and
-// KindMigrate, and only a server KindAbort, KindRefuse and KindPong.
+// The kinds of frames. Only a front port sends KindOpen, KindEnd, KindConfirm, KindNote, KindPing, KindDrop,
+// KindMigrate and KindShardPort, and only a server KindAbort, KindRefuse and KindPong.
 const (
 	KindOpen   Kind = 'O' // opens a stream; the body is its client's address
 	KindData   Kind = 'D' // the next bytes of the stream
@@ -34,9 +34,10 @@ const (
 	KindMigrate Kind = 'M' // opens a stream as the continuation of one on another link
 	KindResume  Kind = 'U' // the body says from where a migrating stream is to be sent
 
-	// Release 0.8.0 does not know this one.
+	// Release 0.8.0 knows neither of these.
 
 	KindChallenge Kind = 'Q' // the front port sends the server's Value back; the stream ID is 0
+	KindShardPort Kind = 'S' // the body is one entry of ShardPorts; the stream ID is 0
 )
 
 // endValue is the Value of a KindEnd frame. Release 0.6.0 also sends 0, on which its servers run the requests that a
@@ -79,7 +80,7 @@ func appendOpen(b []byte, stream uint32, origin netip.AddrPort) []byte {
 // Decoder parses a multiplexed connection's input into frames, from pieces of any size. It allocates nothing.
 type Decoder struct {
 	frame Frame
-	head  [headerBytes + max(originBytes, NoteBytes, pingBytes, migrateBytes)]byte
+	head  [headerBytes + max(originBytes, NoteBytes, pingBytes, migrateBytes, shardPortBytes)]byte
 	// have is the number of bytes in head.
 	have int
 	// left is the number of body bytes of the current KindData frame still to come.
@@ -132,7 +133,8 @@ func (d *Decoder) collect(piece []byte, n int) (rest []byte, whole bool) {
 }
 
 func (k Kind) hasFixedBody() bool {
-	return k == KindOpen || k == KindNote || k == KindPing || k == KindDrop || k == KindMigrate || k == KindResume
+	return k == KindOpen || k == KindNote || k == KindPing || k == KindDrop || k == KindMigrate || k == KindResume ||
+		k == KindShardPort
 }
 
 func (f *Frame) isValid() bool {
@@ -149,6 +151,8 @@ func (f *Frame) isValid() bool {
 		return f.Value == migrateBytes
 	case KindResume:
 		return f.Value == resumeBytes
+	case KindShardPort:
+		return f.Value == shardPortBytes && f.Stream == 0
 	case KindPong, KindAck, KindChallenge:
 		return f.Stream == 0
 	case KindConfirm:
