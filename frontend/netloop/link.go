@@ -41,6 +41,10 @@ type link struct {
 	replacedAt time.Duration
 	// isCutOff and isSilent are the values of Conn.IsCutOff and Conn.IsSilent for the link's streams.
 	isCutOff, isSilent atomic.Bool
+
+	// shardPorts is the value of Conn.ShardPorts for the link's streams, or nil.
+	shardPorts       atomic.Pointer[mux.ShardPorts]
+	shardPortsReader mux.ShardPortsReader
 }
 
 // link returns the link that c implements, or nil for an ordinary connection.
@@ -159,6 +163,8 @@ func (l *Loop) takeFrame(k *link, f *mux.Frame) error {
 		if h, ok := l.server.handler.(NoteHandler); ok {
 			h.Note([mux.NoteBytes]byte(f.Bytes))
 		}
+	case f.Kind == mux.KindShardPort:
+		return k.takeShardPort(f)
 	case s == nil:
 	case f.Kind == mux.KindData:
 		return l.receive(s, f.Bytes)
@@ -175,6 +181,14 @@ func (l *Loop) takeFrame(k *link, f *mux.Frame) error {
 		l.loseStream(s)
 	}
 	return nil
+}
+
+func (k *link) takeShardPort(f *mux.Frame) error {
+	ports, err := k.shardPortsReader.Take(f)
+	if ports != nil {
+		k.shardPorts.Store(&ports)
+	}
+	return err
 }
 
 // takeAnswer runs the input that k has held, if f shows that its front port is back. The link counts as cut off until

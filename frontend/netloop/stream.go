@@ -56,6 +56,17 @@ func (c *Conn) IsCutOff() bool { return c.stream != nil && c.stream.link.Load().
 // IsSilent is IsCutOff, but false from the moment that the front port is back, before any of its requests run.
 func (c *Conn) IsSilent() bool { return c.stream != nil && c.stream.link.Load().isSilent.Load() }
 
+// ShardPorts returns the ports that the front port of a stream has last told, or nil. Any goroutine may call it.
+func (c *Conn) ShardPorts() mux.ShardPorts {
+	if c.stream == nil {
+		return nil
+	}
+	if ports := c.stream.link.Load().shardPorts.Load(); ports != nil {
+		return *ports
+	}
+	return nil
+}
+
 // Confirmed returns, for a multiplexed connection, how many of its session's recovery points the front port has
 // confirmed with mux.KindConfirm, or 0. Any goroutine may call it.
 func (c *Conn) Confirmed() uint32 { return c.stream.confirmed.Load() }

@@ -21,6 +21,9 @@ type Kept struct {
 	// Origin is the real client's address, if the session has come over a front port's link. Any client can forge it, so
 	// it is only displayed.
 	Origin netip.AddrPort
+	// Entrance is zero unless the front port has a port for each shard of a cluster. It concerns only this client's
+	// replies, so a forged one harms no other.
+	Entrance keep.Entrance
 
 	// Login is nil unless the client has logged in with a password.
 	Login *Login
@@ -143,6 +146,9 @@ func (c *Client) Origin() string {
 	}
 	return c.Kept.Origin.String()
 }
+
+// HasShardPorts reports whether the client reaches every shard of a cluster through its front port.
+func (c *Client) HasShardPorts() bool { return c.Kept != nil && c.Kept.Entrance.Port != 0 }
 
 // Pin marks a kept session as having state that cannot move to another server.
 func (c *Client) Pin() {

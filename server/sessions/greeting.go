@@ -73,6 +73,7 @@ func (k *Keeper) begin(conn *netloop.Conn, cl *session.Client, word string, term
 	cl.Kept = &session.Kept{Process: k.process, Secret: newSecret(), Origin: conn.Origin()}
 	cl.Kept.WaitMs, cl.Kept.Doubtful = terms.WaitMs, terms.Sent
 	cl.Kept.TakesDeltas = terms.Deltas
+	cl.Kept.Entrance = terms.Entrance
 	k.engine.Front.LogInDefault(cl) // The client must not inherit a login made by the front port's TLS certificate.
 	if unannounced := k.engine.States.Any(k.failingOver) && !k.used; unannounced || k.isReplica() {
 		refuse(conn, cl, keep.ErrNotPrimary)

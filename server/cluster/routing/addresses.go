@@ -21,6 +21,9 @@ type Addresses struct {
 // AddressesFor returns the addresses for a client.
 func AddressesFor(cfg *configs.Config, cl *session.Client) Addresses {
 	a := Addresses{cfg.ClusterPreferredEndpointType, topology.Client{TLS: cfg.TlsCluster}}
+	if cl.HasShardPorts() { // The host of its front port stands in for every IP address.
+		a.Preferred = configs.EndpointIP
+	}
 	if cl.Link != nil {
 		l, ok := cl.Link.(interface{ Secure() bool })
 		a.TLS = ok && l.Secure()

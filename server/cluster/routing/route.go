@@ -131,6 +131,8 @@ func (r *Router) routeBlocked(cl *session.Client) error {
 		return nil
 	case owner == nil:
 		return r.whyUnserved()
+	case cl.HasShardPorts() && owner.ShardID == v.Myself.ShardID: // The session moves there, and keeps waiting.
+		return nil
 	default:
 		return r.redirection("MOVED", n, owner, cl)
 	}
@@ -214,6 +216,9 @@ func (r *Router) refuseWhileDown(flags command.Flag) error {
 }
 
 func (r *Router) redirection(word string, n int, to *topology.Node, cl *session.Client) error {
+	if cl.HasShardPorts() {
+		return r.frontOf(cl).redirection(word, n, to)
+	}
 	a := AddressesFor(r.server.Config, cl)
 	return errRedirection(word, n, a.Endpoint(to), a.Port(to))
 }

@@ -15,6 +15,8 @@ type Strict struct {
 	// Unsettled are the slots that this node can neither serve nor redirect, or nil. Commands on them wait, until the slot
 	// is also in Overdue; then they are refused.
 	Unsettled, Overdue *slot.Set
+	// LongOverdue takes the place of Overdue for the clients of a cluster's front port, which wait out a failover.
+	LongOverdue *slot.Set
 	// Prepared are the imported slots whose move is undecided, or nil. The source may have dropped their keys already, so
 	// no flush may delete them here.
 	Prepared *slot.Set
@@ -59,7 +61,9 @@ func (r *Router) routeStrict(c *engine.Call, n int, err error) engine.Verdict {
 	switch {
 	case err == nil:
 		return engine.Proceed()
-	case r.mayWait(n, err):
+	case c.Client.HasShardPorts() && r.server.States.Any(state.Replica): // The session is about to be handed over.
+		return engine.Pause()
+	case r.mayWait(c.Client, n, err):
 		return engine.Pause().Owed(nil)
 	case errors.Is(err, errCrossSlot) || c.Client.KnowsCluster:
 	case r.server.States.Any(state.Replica) && r.server.States.Any(state.SoleShard):
@@ -76,14 +80,18 @@ func (r *Router) lacksData() bool {
 
 // mayWait reports whether a command on slot n should wait instead of getting err: this node can neither serve nor
 // redirect the slot, but that has not yet lasted too long (Strict.Overdue).
-func (r *Router) mayWait(n int, err error) bool {
-	switch s := r.strict; {
+func (r *Router) mayWait(cl *session.Client, n int, err error) bool {
+	overdue := r.strict.Overdue
+	if cl.HasShardPorts() {
+		overdue = r.strict.LongOverdue
+	}
+	switch {
 	case !errors.Is(err, errUnsettled) && !errors.Is(err, errSlotPrepared) && !errors.Is(err, errFlushPrepared):
 		return false
 	case n == NoSlot:
-		return s.Overdue.Empty()
+		return overdue.Empty()
 	default:
-		return !s.Overdue.Has(n)
+		return !overdue.Has(n)
 	}
 }
 
@@ -133,7 +141,7 @@ func (r *Router) servesAsFleet(c *engine.Call) bool {
 func (r *Router) routeKeyless(c *engine.Call) error {
 	s := r.strict
 	if c.Cmd.FullName == "cluster|slots" || c.Cmd.FullName == "cluster|shards" {
-		return r.vouchForView()
+		return r.vouchForView(c.Caller())
 	}
 	if s.Prepared == nil || c.Queueing() {
 		return nil
@@ -149,13 +157,15 @@ func (r *Router) routeKeyless(c *engine.Call) error {
 // vouchForView returns an error if this node's view of the cluster, as CLUSTER SLOTS shows it, would send clients to
 // this node although it does not serve them. The clients then ask another node, which may know the new primary. A view
 // that lacks addresses is held back while they may be about to come, since clients would keep its gaps.
-func (r *Router) vouchForView() error {
+func (r *Router) vouchForView(cl *session.Client) error {
 	switch lacksAddresses := !r.view.Unplaced.Empty(); {
 	case lacksAddresses && r.server.States.Any(state.Loading):
 		return errNoAddresses
 	case lacksAddresses && r.strict.Overdue.Empty():
 		return errUnsettled
 	case r.view.Myself.Slots.Empty() || r.server.States.Any(state.Loading):
+		return nil
+	case cl.HasShardPorts(): // Its port leads to whichever node serves the shard.
 		return nil
 	case r.server.States.Any(state.Replica):
 		return errUnsettled

@@ -15,7 +15,7 @@ import (
 )
 
 func myID(c *engine.Call) error {
-	c.Reply.BulkString(routing.View(c.Server).Myself.ID)
+	c.Reply.BulkString(routing.ViewOf(c).Myself.ID)
 	return nil
 }
 
@@ -35,7 +35,7 @@ type layout struct {
 
 func layoutFor(c *engine.Call) layout {
 	c.Caller().KnowsCluster = true
-	l := layout{c.Reply, routing.View(c.Server), routing.AddressesOf(c), c.Server.History.Offset()}
+	l := layout{c.Reply, routing.ViewOf(c), routing.AddressesOf(c), c.Server.History.Offset()}
 	// A replica takes its own offset from the cluster view, because only the code that builds the view knows whether it
 	// has synced with its primary yet.
 	if l.view.Myself.Replica {

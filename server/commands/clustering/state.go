@@ -1,19 +1,48 @@
 package clustering
 
 import (
+	"fmt"
+	"strings"
+
 	"valkey/server/cluster/routing"
+	"valkey/server/cluster/topology"
 	"valkey/server/engine"
 )
 
 func listNodes(c *engine.Call) error {
 	c.Caller().KnowsCluster = true
+	if c.Caller().HasShardPorts() {
+		c.Reply.Verbatim("txt", describeShardPorts(routing.ViewOf(c), routing.AddressesOf(c)))
+		return nil
+	}
 	c.Reply.Verbatim("txt", routing.BusOf(c.Server).Report().Describe("", routing.AddressesOf(c).Client))
 	return nil
 }
 
+// describeShardPorts returns CLUSTER NODES for the view of a front port's client. Its nodes have no bus and no pings,
+// and their epochs only have to differ.
+func describeShardPorts(v *topology.View, a routing.Addresses) string {
+	var b strings.Builder
+	for i, n := range v.Nodes {
+		flags := "master"
+		if n == v.Myself {
+			flags = "myself,master"
+		}
+		fmt.Fprintf(&b, "%s %s:%d@0 %s - 0 0 %d connected", n.ID, a.IP(n), a.Port(n), flags, i+1)
+		for _, r := range n.Slots.Ranges() {
+			fmt.Fprintf(&b, " %d", r.First)
+			if r.Last != r.First {
+				fmt.Fprintf(&b, "-%d", r.Last)
+			}
+		}
+		b.WriteByte('\n')
+	}
+	return b.String()
+}
+
 func listReplicas(c *engine.Call) error {
 	report := routing.BusOf(c.Server).Report()
-	switch primary := report.View().Node(string(c.Argv[2])); {
+	switch primary := routing.ViewOf(c).Node(string(c.Argv[2])); {
 	case primary == nil:
 		return errUnknownNode(c.Argv[2])
 	case primary.Replica:

@@ -1,0 +1,95 @@
+package routing
+
+import (
+	"cmp"
+	"slices"
+
+	"valkey/frontend/session"
+	"valkey/protocol/keep"
+	"valkey/protocol/mux"
+	"valkey/server/cluster/topology"
+	"valkey/server/engine"
+)
+
+// front is the front port of a client that reaches every shard through it (docs/adr/0029-a-port-for-each-shard.md).
+// The client is told only of ports that the front port has open: another program may listen on any other.
+type front struct {
+	keep.Entrance
+	ports mux.ShardPorts
+	// own is the ID of this node's shard.
+	own string
+}
+
+// frontOf needs a client for which HasShardPorts is true.
+func (r *Router) frontOf(cl *session.Client) front {
+	f := front{Entrance: cl.Kept.Entrance, own: r.view.Myself.ShardID}
+	if l, ok := cl.Link.(interface{ ShardPorts() mux.ShardPorts }); ok {
+		f.ports = l.ShardPorts()
+	}
+	return f
+}
+
+// portOf returns 0 for a shard without a port.
+func (f front) portOf(shard string) int {
+	if shard == f.own { // A fleet that has just been adopted is not listed yet.
+		return int(cmp.Or(f.ports[shard], f.Port))
+	}
+	return int(f.ports[shard])
+}
+
+func (f front) redirection(word string, slot int, to *topology.Node) error {
+	port := f.portOf(to.ShardID)
+	if port == 0 {
+		return errNoShardPort
+	}
+	return errRedirection(word, slot, f.Host, port)
+}
+
+// ViewOf returns the cluster as the caller of c is to see it. The server must be a cluster node.
+func ViewOf(c *engine.Call) *topology.View {
+	r, cl := Of(c.Server), c.Caller()
+	if !cl.HasShardPorts() {
+		return r.view
+	}
+	return r.frontOf(cl).view(r.view, AddressesOf(c).TLS)
+}
+
+// view turns each shard of actual into one node, which never fails and never changes its address or ID. The slots of a
+// shard without a port are shown as this node's, which refuses them with the cause. Libraries would not start if
+// slots were missing.
+func (f front) view(actual *topology.View, usesTLS bool) *topology.View {
+	v := &topology.View{OK: actual.OK, Myself: f.node(f.own, usesTLS)}
+	v.Nodes = []*topology.Node{v.Myself}
+	byShard := map[string]*topology.Node{f.own: v.Myself}
+	for _, n := range actual.Nodes {
+		if n.Replica && n != actual.Myself {
+			continue
+		}
+		shown := byShard[n.ShardID]
+		switch {
+		case shown != nil:
+		case f.portOf(n.ShardID) == 0:
+			shown = v.Myself
+		default:
+			shown = f.node(n.ShardID, usesTLS)
+			shown.Offset = n.Offset
+			byShard[n.ShardID] = shown
+			v.Nodes = append(v.Nodes, shown)
+		}
+		shown.Slots.Join(&n.Slots)
+	}
+	slices.SortFunc(v.Nodes, func(a, b *topology.Node) int { return cmp.Compare(a.ID, b.ID) })
+	v.IndexSlots(actual)
+	return v
+}
+
+// node stands for a shard. Its ID is the shard's, with a hex digit in place of the letter that marks a strict cluster.
+func (f front) node(shard string, usesTLS bool) *topology.Node {
+	n := &topology.Node{ID: "f" + shard[1:], ShardID: shard, Endpoint: topology.Endpoint{IP: f.Host}}
+	if usesTLS {
+		n.TLSPort = f.portOf(shard)
+	} else {
+		n.TCPPort = f.portOf(shard)
+	}
+	return n
+}
