@@ -9,6 +9,7 @@ import (
 	"valkey/frontend/command"
 	"valkey/frontend/session"
 	"valkey/protocol/checkin"
+	"valkey/protocol/shardlist"
 	"valkey/sentinel/frontports"
 	"valkey/sentinel/monitor"
 )
@@ -48,12 +49,12 @@ func checkIn(c *call) error {
 	return nil
 }
 
-// impliedByLookup reports whether the call is a FRONT by a user who may look a primary up. The ACL rule for front ports
-// is older than that subcommand, and so permits it unless it denies it by name.
+// impliedByLookup reports whether the call is a FRONT or FRONT-SHARDS by a user who may look a primary up. The ACL rule
+// for front ports is older than those subcommands, and so permits them unless it denies them by name.
 func (l *logins) impliedByLookup(c *call) bool {
-	const name = "sentinel|front"
-	u := c.Client.User
-	return c.Cmd.FullName == name && u != nil && !u.Unlimited() && !deniesByName(u, name) &&
+	name, u := c.Cmd.FullName, c.Client.User
+	isForFrontPorts := name == "sentinel|front" || name == "sentinel|front-shards"
+	return isForFrontPorts && u != nil && !u.Unlimited() && !deniesByName(u, name) &&
 		l.permits(u, "sentinel master name")
 }
 
@@ -64,13 +65,14 @@ func frontPorts(c *call) error {
 		return errNoSuchPrimary
 	}
 	c.Reply.Array(len(all))
+	shards := c.s.shardPorts.of(string(c.Argv[2]))
 	for i := range all {
-		writeRecord(c.Reply, frontRecord(&all[i], c.s.now()))
+		writeRecord(c.Reply, frontRecord(&all[i], shards, c.s.now()))
 	}
 	return nil
 }
 
-func frontRecord(p *frontports.Port, now time.Duration) []monitor.Field {
+func frontRecord(p *frontports.Port, shards *shardlist.Ports, now time.Duration) []monitor.Field {
 	id, reachedAgo := "", ""
 	if p.ReachedAt != 0 {
 		reachedAgo = strconv.FormatInt((now - p.ReachedAt).Milliseconds(), 10)
@@ -95,5 +97,7 @@ func frontRecord(p *frontports.Port, now time.Duration) []monitor.Field {
 		{Name: "move-reached-ms-ago", Value: reachedAgo},
 		{Name: "has-served", Value: yesNo(p.HasServed || p.Clients > 0)},
 		{Name: "has-anonymous", Value: yesNo(p.HasAnonymous)},
+		{Name: "cluster", Value: yesNo(p.Cluster != nil)},
+		{Name: "unserved-shards", Value: strings.Join(p.UnservedShards(shards), " ")},
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
 	"valkey/protocol/checkin"
+	"valkey/protocol/shardlist"
 	"valkey/quorum"
 	"valkey/sentinel/frontports"
 	"valkey/sentinel/ledger"
@@ -26,10 +27,10 @@ const memberSilenceMax = 3 * time.Second
 // crowdedAbove is the number of front ports from which a sentinel is crowded, until half of them are left.
 const crowdedAbove = 300
 
-// stampedFields are the fields of SENTINEL PRIMARY that a front port reads.
+// stampedFields are the fields of SENTINEL PRIMARY that a front port reads, or that change the answer to FRONT-SHARDS.
 var stampedFields = []string{
 	"config-epoch", "named-servers", "min-sync-replicas", "down-after-milliseconds", "recover-within-milliseconds",
-	"move-from",
+	"move-from", "shard-id",
 }
 
 // frontDesk serves the front ports of one primary. All of them share one roster and are answered together, which is
@@ -45,6 +46,8 @@ type frontDesk struct {
 	isWithdrawing bool
 	// unheld has those of them that have yet to check in with the roster of the present hold or pause.
 	unheld map[*session.Client]*waiter
+	// shardPorts is nil unless the primary is a shard of a cluster whose ports are agreed.
+	shardPorts *shardlist.Ports
 	// carriedAt is when the monitor was last sent monitor.Carried.
 	carriedAt time.Duration
 }
@@ -102,7 +105,8 @@ func (f *frontDesks) beat(ticked time.Duration) {
 		primary, _ := f.s.monitor.Address(d.name)
 		holds, _ := f.s.monitor.Holds(d.name)
 		pauses, _ := f.s.monitor.Pauses(d.name)
-		hasChanged := primary != d.primary || holds != d.roster.Holds || pauses != d.roster.Pauses
+		hasChanged := primary != d.primary || holds != d.roster.Holds || pauses != d.roster.Pauses ||
+			f.s.shardPorts.of(d.name) != d.shardPorts
 		if ticked%d.roster.Hold() < quorum.TickEvery || hasChanged || d.isWithdrawing {
 			f.refresh(d)
 		}
@@ -133,6 +137,7 @@ func (f *frontDesks) refresh(d *frontDesk) {
 	d.roster.IsCrowded = f.isCrowded
 	scene := frontports.Scene{Primary: dialable(d.primary), Servers: d.roster.Servers}
 	f.addMove(d, &scene)
+	d.shardPorts = s.shardPorts.of(d.name)
 	d.roster.Stamp = f.stamp(d)
 	for _, m := range s.members {
 		if d.roster.Has(m.ID) && m.Silent <= memberSilenceMax {
@@ -161,6 +166,9 @@ func (f *frontDesks) noteStamp(d *frontDesk, cl *session.Client, stamp string) {
 
 func (f *frontDesks) stamp(d *frontDesk) string {
 	text := fmt.Appendln(nil, d.roster.String(), d.primary)
+	if d.shardPorts != nil {
+		text = fmt.Appendln(text, d.shardPorts.Version)
+	}
 	record, _ := f.s.monitor.Record(d.name)
 	for _, field := range record {
 		if slices.Contains(stampedFields, field.Name) {

@@ -65,6 +65,7 @@ func (p *pulse) beat() {
 	p.wakeAt(p.deadline)
 	s.front.SampleRates(s.front.Now())
 	p.beats++
+	s.shardPorts.review()
 	s.desks.beat(time.Duration(p.beats) * quorum.TickEvery)
 	if p.beats%int64(time.Second/quorum.TickEvery) == 0 {
 		s.front.ClientsCron(1)

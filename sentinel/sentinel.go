@@ -89,10 +89,11 @@ type Sentinel struct {
 	requests uint64
 	answers  map[uint64]monitor.Answer
 	// wishes holds the clients whose requests the monitor has yet to answer, by request number.
-	wishes   map[uint64]*waiter
-	waiting  map[*session.Client]*waiter
-	admitter admitter
-	desks    frontDesks
+	wishes     map[uint64]*waiter
+	waiting    map[*session.Client]*waiter
+	admitter   admitter
+	desks      frontDesks
+	shardPorts shardPorts
 	// isolated lists the primaries to which close-when-isolated applied at the last periodic check.
 	isolated []string
 
@@ -140,6 +141,7 @@ func New(o Options) (*Sentinel, error) {
 	}
 	s.logins = newLogins(s)
 	s.desks = newFrontDesks(s)
+	s.shardPorts = shardPorts{s: s, proposing: map[string]bool{}}
 	c := o.Config
 	var err error
 	if s.logs, err = shell.OpenLog(&c.Server, 'X'); err != nil {

@@ -47,7 +47,7 @@ var container = sentinelCommand{
 		sub("ckquorum", 3, "2.8.4", "Tells whether the Sentinels could agree on a failover.", checkQuorum, primaryName),
 		configSub, debugSub, failoverSub,
 		sub("flushconfig", 2, "2.8.4", "Rewrites the configuration file.", (*call).replySaved),
-		frontSub, frontPortsSub,
+		frontSub, frontPortsSub, frontShardsSub,
 		renamed("get-master-addr-by-name", "2.8.4", "get-primary-addr-by-name", primaryAddress, primaryName),
 		sub("get-primary-addr-by-name", 3, "8.0.0", "Returns the address of a primary.", primaryAddress, primaryName),
 		helpSub,

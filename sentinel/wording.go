@@ -128,6 +128,7 @@ var sentences = map[string]string{
 	"task-end":     "%s notes the end of a task: ",
 	"backup":       "%s notes the latest backup: ",
 	"archives":     "%s notes the archives that are expected: ",
+	"front-ports":  "%s notes which port each shard has on the front ports: ",
 	"refound":      "%s finds half of the voters or more replaced by empty sentinels or silent, and makes a new group: ",
 	"remark":       "%s notes: ",
 }

@@ -9,6 +9,7 @@ import (
 
 	"valkey/internal/hosts"
 	"valkey/protocol/checkin"
+	"valkey/protocol/shardlist"
 	"valkey/sentinel/warning"
 )
 
@@ -34,8 +35,12 @@ func strandedAt(a netip.AddrPort) Port { return Port{Address: a, Trouble: warnin
 
 func (p *Port) judge(scene *Scene) *warning.Kind {
 	switch {
+	case p.Cluster != nil && p.Cluster.IsClosed:
+		return warning.FrontPortTaken
 	case slices.Contains(p.LostServers, scene.Primary):
 		return warning.FrontNoPrimary
+	case p.Cluster != nil && p.Cluster.IsBypassed:
+		return warning.FrontBypassed
 	case len(p.LostSentinels) > 0 && p.hangsOnOneMachine(scene):
 		return warning.FrontFewSentinels
 	case len(common(scene.Destinations, p.LostServers)) > 0:
@@ -70,7 +75,25 @@ func (p *Port) Text() string {
 	if len(p.LostServers) > 0 {
 		text += ", but no server at " + list(p.LostServers)
 	}
+	if p.Cluster != nil && p.Cluster.IsClosed {
+		text += ", and cannot open this port"
+	}
 	return text
+}
+
+// UnservedShards returns the names of the shards that p would not serve now, if it is a cluster's front port. One that
+// reaches no sentinel may be such a port, and may know none of them. shards is the agreed list, or nil.
+func (p *Port) UnservedShards(shards *shardlist.Ports) (names []string) {
+	isStranded := p.Trouble == warning.FrontStranded
+	if shards == nil || p.Cluster == nil && !isStranded {
+		return nil
+	}
+	for i, s := range shards.Shards {
+		if s.ID != "" && (isStranded || p.Cluster.Version < shards.Version || slices.Contains(p.Cluster.Unserved, uint16(i))) {
+			names = append(names, s.Name)
+		}
+	}
+	return names
 }
 
 func list(words []string) string { return warning.List(words, ", ", strings.Clone) }
@@ -104,8 +127,11 @@ func Warnings(ports ...Port) string {
 
 // lost returns the addresses that the warning of p names.
 func (p *Port) lost() []string {
-	if p.Trouble == warning.FrontFewSentinels {
+	switch p.Trouble {
+	case warning.FrontFewSentinels:
 		return p.LostSentinels
+	case warning.FrontPortTaken, warning.FrontBypassed:
+		return nil
 	}
 	return p.LostServers
 }

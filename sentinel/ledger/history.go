@@ -77,10 +77,10 @@ func (l *Ledger) forgetDecision(name, what string) {
 }
 
 // dropped returns h without its first n decisions, and subtracts their size from historyBytes. The decisions of
-// [Members] and [Archives] records stay.
+// [Members], [Archives] and [Ports] records stay.
 func (l *Ledger) dropped(h []Decision, n int) (rest []Decision) {
 	for _, d := range h[:n] {
-		if isAboutShard(d) || isAboutArchives(d) {
+		if isAboutShard(d) || isAboutArchives(d) || isAboutPorts(d) {
 			rest = append(rest, d)
 		} else {
 			l.historyBytes -= d.size()

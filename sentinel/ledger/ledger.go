@@ -163,6 +163,8 @@ type Ledger struct {
 	closed    Epoch
 	primaries map[string]*Primary
 	history   map[string][]Decision
+	// ports is keyed by the ID of a cluster.
+	ports map[string]heldPorts
 
 	// historyBytes is the total size of all decisions in history.
 	historyBytes int
@@ -184,6 +186,7 @@ type entry struct {
 func New() *Ledger {
 	return &Ledger{
 		level: 1, primaries: map[string]*Primary{}, history: map[string][]Decision{}, historyLimit: historyBytesMax,
+		ports: map[string]heldPorts{},
 	}
 }
 
@@ -326,6 +329,7 @@ func (l *Ledger) store(e *entry, r Record, was Addr, next *Primary) {
 	if closed {
 		l.closed = max(l.closed, next.ConfigEpoch)
 		delete(l.primaries, next.Name)
+		l.bequeathPorts(e, next.Name)
 		l.forgetDecision(next.Name, whatShard)
 		l.forgetDecision(next.Name, whatArchives)
 		l.dropped(l.history[next.Name], len(l.history[next.Name]))

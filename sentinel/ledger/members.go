@@ -41,6 +41,9 @@ func (r *Members) apply(l *Ledger, e *entry) error {
 	next.Shard = r.Shard
 	l.forgetDecision(r.Name, whatShard)
 	l.note(e, r, p.Addr, next, whatShard, r.Shard.String())
+	if p.Shard.Cluster() != next.Shard.Cluster() {
+		l.bequeathPorts(e, r.Name)
+	}
 	return nil
 }
 

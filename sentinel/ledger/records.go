@@ -266,6 +266,7 @@ const (
 	kindTask
 	kindMembers
 	kindArchives
+	kindPorts
 )
 
 func (*Watch) kind() kind     { return kindWatch }
@@ -293,10 +294,11 @@ func (*Resume) kind() kind    { return kindResume }
 func (*Task) kind() kind      { return kindTask }
 func (*Members) kind() kind   { return kindMembers }
 func (*Archives) kind() kind  { return kindArchives }
+func (*Ports) kind() kind     { return kindPorts }
 
 // needsNoLevel reports whether members of older releases may skip r; see [Task].
 func needsNoLevel(r Record) bool {
-	return r.kind() == kindTask || r.kind() == kindMembers || r.kind() == kindArchives
+	return r.kind() == kindTask || r.kind() == kindMembers || r.kind() == kindArchives || r.kind() == kindPorts
 }
 
 // blank returns an empty record of kind k to decode into, or nil if this release does not know k.
@@ -352,6 +354,8 @@ func blank(k kind) Record {
 		return &Members{}
 	case kindArchives:
 		return &Archives{}
+	case kindPorts:
+		return &Ports{}
 	}
 	return nil
 }

@@ -92,6 +92,7 @@ func (c *codec) ledger(l *Ledger) {
 			shard, err := shardIn(history)
 			(*p).Shard, c.bad = shard, c.bad || err != nil
 			(*p).Archives = archivesIn(history)
+			history = l.restorePorts(*p, history)
 			l.primaries[(*p).Name] = *p
 			l.history[(*p).Name] = history
 			for i := range history {

@@ -4,7 +4,9 @@ import (
 	"net/netip"
 	"slices"
 
+	"valkey/internal/slot"
 	"valkey/protocol/outlook"
+	"valkey/protocol/shardlist"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor/rehearsal"
 )
@@ -50,4 +52,26 @@ func (m *Monitor) Stranded(name string) ([]netip.AddrPort, bool) {
 		slices.SortFunc(all, netip.AddrPort.Compare)
 		return slices.Compact(all)
 	})
+}
+
+// ShardOf returns which shard the fleet is by its servers' INFO, which is none for a plain fleet. It reports false
+// unless they have told that.
+func (m *Monitor) ShardOf(name string) (shard shardlist.Identity, isKnown bool) {
+	w := m.watches[name]
+	if w == nil {
+		return shard, false
+	}
+	if s := w.fleet.Shard(); s != nil {
+		return shardlist.Identity{ID: s.ID, Sole: s.Owned == slot.Count && s.KnownShards == 1}, true
+	}
+	primary := w.fleet.Current() // A new replica of a shard stands alone until its first sync.
+	return shard, primary.InfoAt != 0 && !primary.Loading && primary.Profile.Shard.StandsAlone()
+}
+
+// SlotsOf returns the slots that a shard was last seen to own.
+func (m *Monitor) SlotsOf(name string) *slot.Set {
+	if w := m.watches[name]; w != nil && w.fleet.Shard() != nil {
+		return ownedBy(w.fleet.Shard())
+	}
+	return new(slot.Set)
 }

@@ -21,6 +21,7 @@ const replicasRemedy = "start a replica, or lower min-replicas-to-write"
 // service answers whether the applications are served.
 func (f *fleet) service() answer {
 	cutOff := f.FrontPorts.with(warning.FrontNoPrimary)
+	closed := f.FrontPorts.with(warning.FrontPortTaken)
 	switch {
 	case f.Primary.Health != up:
 		return f.outage()
@@ -28,6 +29,10 @@ func (f *fleet) service() answer {
 		return isCutOff.answer(
 			"the applications at "+warning.List(cutOff, ", ", strings.Clone)+" are not served",
 			fmt.Sprintf("%d of %s cannot reach the primary.", len(cutOff), f.FrontPorts.counted()))
+	case len(closed) > 0:
+		return isCutOff.answer(
+			"the applications at "+warning.List(closed, ", ", strings.Clone)+" are not served by this shard",
+			fmt.Sprintf("%d of %s cannot open this shard's port.", len(closed), f.FrontPorts.counted()))
 	case f.isFailingOver():
 		return isFailingOver.answer(f.failover(), "Commands may wait or fail until the new primary serves.")
 	}

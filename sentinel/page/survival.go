@@ -17,7 +17,8 @@ func (f *fleet) survival() answer {
 	if f.isTrial() { // Their one machine is not what is being tried.
 		loss = "the loss of a server"
 	}
-	astray := f.FrontPorts.with(warning.FrontStranded, warning.FrontFewSentinels, warning.FrontNoReplica)
+	astray := f.FrontPorts.with(warning.FrontStranded, warning.FrontFewSentinels, warning.FrontNoReplica,
+		warning.FrontBypassed)
 	switch {
 	case f.isFailingOver():
 		return isUnknown.answer("", "Not known until the failover has ended.")

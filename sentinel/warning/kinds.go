@@ -364,11 +364,15 @@ var (
 		"see its log, and open the network to them, or add the addresses at which it reaches them to --sentinels")
 	FrontNoReplica = declare(warns, "front-no-replica", "the front port at <list> could not follow a failover to "+
 		"<replicas>", "see its log, and open the network between them")
+	FrontPortTaken = declare(warns, "front-port-taken", "a front port cannot open <list>, which is this shard's port",
+		"end the program that has that port, or move the front port to a free range with --port")
+	FrontBypassed = declare(warns, "front-bypassed", "the clients of the front port at <list> are sent past it, so "+
+		"their commands can run twice", "upgrade this shard's servers, and then restart those clients")
 )
 
 // OfFrontPorts lists the warnings about front ports, the worst first.
 func OfFrontPorts() []*Kind {
-	return []*Kind{FrontNoPrimary, FrontStranded, FrontFewSentinels, FrontNoReplica}
+	return []*Kind{FrontPortTaken, FrontNoPrimary, FrontBypassed, FrontStranded, FrontFewSentinels, FrontNoReplica}
 }
 
 // Kinds lists all declared problems, in the order above.
@@ -397,6 +401,6 @@ func Kinds() []*Kind {
 		AuthPassMissing, AuthPassWrong, SentinelPass, Denied, Renamed,
 		NoSuchHost, TLS, Refused, TimedOut, LinkError, MaxClients, ProtectedMode, HungUp, NoAnswer,
 		PrimaryauthWrong, ReplicationDenied, WrongServer,
-		FrontNoPrimary, FrontStranded, FrontFewSentinels, FrontNoReplica,
+		FrontNoPrimary, FrontStranded, FrontFewSentinels, FrontNoReplica, FrontPortTaken, FrontBypassed,
 	}
 }
