@@ -34,6 +34,9 @@ type FrontPort struct {
 	ReachedAt time.Time
 	// Unreached has the addresses of the servers that it does not reach.
 	Unreached []string
+	// ServesCluster is set if it has a port for each shard. UnservedShards names those that it would not serve now.
+	ServesCluster  bool
+	UnservedShards []string
 	// Text says whom it reaches. Warning is "" if all is well.
 	Text, Warning string
 }
@@ -51,7 +54,8 @@ func FrontPorts(replies ...resp.Value) (all []FrontPort) {
 				KeepsSessions: r["keeps-sessions"] == "yes", IsFormer: r["former"] == "yes",
 				Unreached: strings.Fields(r["unreached-servers"]), CarriesMove: r["carries-move"] == "yes",
 				HasServed: r["has-served"] == "yes" || r.Int("clients") > 0, HasAnonymous: r["has-anonymous"] == "yes",
-				ReachedAt: timeAgo(r, "move-reached-ms-ago"),
+				ReachedAt: timeAgo(r, "move-reached-ms-ago"), ServesCluster: r["cluster"] == "yes",
+				UnservedShards: strings.Fields(r["unserved-shards"]),
 			})
 		}
 	}
@@ -133,6 +137,9 @@ func listFrontPorts(w io.Writer, all []FrontPort) {
 		}
 		if p.ID != "" {
 			text += fmt.Sprintf("; clients: %d", p.Clients)
+		}
+		if p.ServesCluster {
+			text += ", with a port for each shard"
 		}
 		if p.IsFormer {
 			text += ", from before a reload"

@@ -112,7 +112,7 @@ func (t *cutOver) planHandOver(ctx context.Context) {
 	} else if err == nil {
 		t.ui.Checked("the old server connects to %s, which admits the replicas' login", t.successor.Target.Address())
 	}
-	if !t.isSkipped(old.Target.Host) {
+	if !t.opts.skips(old.Target.Host) {
 		p.require(err)
 	} else if err != nil {
 		p.note("%v. --skip accepts that", err)
@@ -162,7 +162,7 @@ func (t *cutOver) planRest() {
 }
 
 func (t *cutOver) prepareOld(ctx context.Context) error {
-	if !t.isSkipped(t.old.Target.Host) {
+	if !t.opts.skips(t.old.Target.Host) {
 		if _, err := t.old.checkReaches(t.successor); err != nil { // The comparison may have taken minutes.
 			return err
 		}

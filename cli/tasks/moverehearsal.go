@@ -167,14 +167,14 @@ func (x *moveRehearsal) add(s *remote.Node, row sentinels.Row) {
 	}
 }
 
-// isSkipped reports whether --skip names a host.
-func (m *move) isSkipped(host string) bool {
-	return slices.Contains(strings.FieldsFunc(m.opts.skip, func(c rune) bool { return c == ',' || c == ' ' }), host)
+// skips reports whether --skip names a host.
+func (s *settings) skips(host string) bool {
+	return slices.Contains(strings.FieldsFunc(s.skip, func(c rune) bool { return c == ',' || c == ' ' }), host)
 }
 
 // unlessSkipped returns a trouble of the machine host as an error, or nil if the operator accepts that machine's.
 func (m *move) unlessSkipped(host, problem, remedy string) error {
-	if m.isSkipped(host) {
+	if m.opts.skips(host) {
 		return nil
 	}
 	return fmt.Errorf("%s: %s. To go on all the same, add --skip %s", problem, remedy, host)

@@ -209,6 +209,9 @@ func (t *reshaping) addMoves(ctx context.Context, p *plan, shares []share) error
 		if err := t.examineMove(p, source, target); err != nil {
 			return err
 		}
+		if err := t.awaitFrontPorts(ctx, p, source, target); err != nil {
+			return err
+		}
 		if !slices.ContainsFunc(transfers[:i], func(earlier transfer) bool { return earlier.from == tr.from }) {
 			doubtAdopted(t.runner, p, source, "From the first move on")
 			if source.owned().Len() == slot.Count {
@@ -253,7 +256,12 @@ func (t *reshaping) transfer(ctx context.Context, tr transfer) error {
 	for _, chunk := range t.sizes[tr.from].chunks(tr.slots) {
 		began := time.Now()
 		m := &chunkMove{runner: t.runner, from: tr.from, to: tr.to, slots: chunk}
-		m.check = func(source, target *strictShard) error { return t.checkChunk(ctx, source, target, chunk) }
+		m.check = func(source, target *strictShard) error {
+			if err := t.checkFrontPorts(source, target); err != nil {
+				return err
+			}
+			return t.checkChunk(ctx, source, target, chunk)
+		}
 		if err := t.wait.within(ctx, t.cluster.failoverPatience(), m.advance); err != nil {
 			return err
 		}

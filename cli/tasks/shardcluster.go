@@ -179,17 +179,22 @@ func doubtAdopted(r *runner, p *plan, s *strictShard, when string) {
 		return
 	}
 	p.note("%s still serves Sentinel clients, the front port and plain clients. %s, they get MOVED for the keys of "+
-		"other shards, so every application needs a cluster client", s.name, when)
-	if clients := sentinelClients(r.dir); clients != "" {
+		"other shards, so every application needs a cluster client, and every front port needs --cluster", s.name, when)
+	if clients := sentinelClients(r.dir, s.name); clients != "" {
 		p.note("these clients or front ports are connected to the sentinels now: %s", clients)
 	}
 	p.question = "Do all applications use cluster clients?"
 }
 
 // sentinelClients lists the hosts, names and libraries of the clients connected to the sentinels, except other
-// sentinels and this task. It misses a client that asks for the primary and then disconnects.
-func sentinelClients(d *directory) string {
+// sentinels, this task, and the front ports with --cluster of the shard name. It misses a client that asks for the
+// primary and then disconnects.
+func sentinelClients(d *directory, name string) string {
 	const clientsShown = 10
+	lacksCluster := map[string]bool{}
+	for _, p := range frontPortsAt(d.presentSentinels(), name) {
+		lacksCluster[p.IP] = lacksCluster[p.IP] || !p.ServesCluster
+	}
 	var found []string
 	for _, s := range d.presentSentinels() {
 		if s.Suspect {
@@ -201,6 +206,9 @@ func sentinelClients(d *directory) string {
 				continue
 			}
 			host, _ := client.SplitAddress(c["addr"])
+			if lacks, hasFrontPort := lacksCluster[host]; hasFrontPort && !lacks && c["cmd"] == "sentinel|front" {
+				continue
+			}
 			if label := strings.TrimSpace(c["name"] + " " + c["lib-name"]); label != "" {
 				host += " (" + label + ")"
 			}

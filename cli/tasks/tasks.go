@@ -83,10 +83,10 @@ var all = []task{
 	{"shard add", "NAME HOST:PORT...", "--auth-user --auth-pass-file --yes", "Make empty servers a shard, which the " +
 		"sentinels watch like the other shards. The first shard gets all slots, and a later one none until rebalance.",
 		planShardAdd},
-	{"rebalance", "", "--yes", "Move slots until all shards have equal shares, while clients go on. After an " +
+	{"rebalance", "", "--skip --yes", "Move slots until all shards have equal shares, while clients go on. After an " +
 		"interruption, run it again.", planRebalance},
-	{"shard remove", "NAME", "--dead --yes", "Move a shard's slots to the others, and take it out of the cluster and " +
-		"the sentinels' care.", planShardRemove},
+	{"shard remove", "NAME", "--dead --skip --yes", "Move a shard's slots to the others, and take it out of the " +
+		"cluster and the sentinels' care.", planShardRemove},
 	{"set-aside list", "", "", "List the data that servers have set aside, because it may hold acknowledged writes that " +
 		"the primary lacks. The set-aside tasks also work on one server, without --sentinel.", planSetAsideList},
 	{"set-aside dump", "NAME FILE", "", "Make a dump of such an item, which restore takes. An item with only the last " +
@@ -199,7 +199,8 @@ func table() options.Table[settings] {
 			"In a cluster, {port} has it run for each node.",
 			Set: options.Text(func(s *settings) *string { return &s.command })},
 		{Names: "--skip", Value: "<host,...>", Text: "rolling: machines that are done already. cut-over, go-back: " +
-			"machines whose failed connections or logins do not stop the task.",
+			"machines whose failed connections or logins do not stop the task. rebalance, shard remove: machines whose " +
+			"front ports need not serve the target of a move.",
 			Set: options.Text(func(s *settings) *string { return &s.skip })},
 		{Names: "--dead", Text: "shard remove: the shard's servers are gone for good, so give up its keys. " +
 			"cut-over: the old server is stopped, so go on with what the fleet has.",
