@@ -48,7 +48,7 @@ func (f *follower) logAnswer(sentinel Address, primary string) {
 	if f.tracker.IsStranger(sentinel) {
 		f.log.Warn().Stringer("sentinel", sentinel).Str("its_primary", primary).
 			Msg("A sentinel watches another fleet; this front port stays with its own until it is restarted")
-	} else {
+	} else if f.port.distance == 0 {
 		f.log.Info().Stringer("sentinel", sentinel).Msg("A sentinel names the primary")
 	}
 }
@@ -68,6 +68,9 @@ func (f *follower) logMembers(fleet checkin.Fleet) {
 
 // remember keeps the fleet for the next start.
 func (f *follower) remember() {
+	if f.port.distance > 0 {
+		return
+	}
 	switch fleet, isKnown := f.tracker.Memory(); {
 	case fleet != nil:
 		f.memory.keep(&learning{Fleet: *fleet, Lookups: f.tracker.Lookups()})
@@ -78,7 +81,7 @@ func (f *follower) remember() {
 
 // checkIn reports to s, which answers when something has changed, or after its hold.
 func (f *follower) checkIn(s *source) {
-	words := []string{"SENTINEL", "FRONT", f.options.Name, s.roster.Stamp}
+	words := []string{"SENTINEL", "FRONT", s.asked, s.roster.Stamp}
 	if lost, isBelieved := f.tracker.LostFrom(s.Address); isBelieved {
 		report := f.port.describe()
 		report.LostSentinels = lost
@@ -91,7 +94,7 @@ func (f *follower) checkIn(s *source) {
 // checkedIn handles the answer to a check-in. After an error, the next tick asks again.
 func (f *follower) checkedIn(s *source, stamp string) {
 	switch s.asking = false; {
-	case stamp == s.roster.Stamp:
+	case stamp == s.roster.Stamp && !f.awaitsShards(s):
 		f.tracker.Confirm(s.Address, f.port.now())
 		f.checkIn(s)
 	case !strings.HasPrefix(stamp, "-"):
@@ -106,6 +109,11 @@ func (f *port) describe() checkin.Report {
 		IsFormer: f.isFormer.Load(), LostServers: f.prober.lostServers(), HasServed: f.stats.hasServed.Load(),
 		// Clients that came before the move began are relayed.
 		CarriesMove: f.options.KeepSessions && f.stats.relayed.Load() == 0,
+	}
+	if f.cluster != nil {
+		r.Cluster = new(*f.cluster.report.Load())
+		r.Cluster.IsClosed = f.isClosed.Load()
+		r.Cluster.IsBypassed = r.Cluster.Version > 0 && f.follower.route.Load().isBypassed.Load()
 	}
 	if f.follower.isMoving.Load() {
 		r.Reached = f.prober.reachedServers()

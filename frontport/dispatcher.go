@@ -21,7 +21,7 @@ type dispatcher struct {
 	port *port
 	// ctx ends when the front port stops.
 	ctx          context.Context
-	certificates certificates
+	certificates *certificates
 	loops        []*loop
 	// turn counts admitted sessions, to assign them to loops round-robin.
 	turn        atomic.Uint64
@@ -34,9 +34,8 @@ type dispatcher struct {
 	serverLoops atomic.Int32
 }
 
-func newDispatcher(ctx context.Context, f *port) (*dispatcher, error) {
-	d := &dispatcher{port: f, ctx: ctx, firstNumber: rand.Uint32N(1 << 28)}
-	d.certificates.renew(&f.options)
+func newDispatcher(ctx context.Context, f *port, shown *certificates) (*dispatcher, error) {
+	d := &dispatcher{port: f, ctx: ctx, certificates: shown, firstNumber: rand.Uint32N(1 << 28)}
 	for i := range f.options.Threads {
 		l, err := newLoop(d, i)
 		if err != nil {
@@ -50,7 +49,6 @@ func newDispatcher(ctx context.Context, f *port) (*dispatcher, error) {
 
 // start launches the dispatcher's goroutines. To end them, cancel d.ctx and then call wake.
 func (d *dispatcher) start() {
-	d.port.running.Go(func() { d.certificates.follow(d.ctx, &d.port.options) })
 	for _, l := range d.loops {
 		d.port.running.Go(func() { l.run(d.ctx) })
 	}

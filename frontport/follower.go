@@ -17,6 +17,7 @@ import (
 	"valkey/frontport/core/discovery"
 	"valkey/internal/names"
 	"valkey/protocol/checkin"
+	"valkey/protocol/shardlist"
 	"valkey/sentinel/link"
 )
 
@@ -41,6 +42,8 @@ type route struct {
 	isAdapted atomic.Bool
 	// isHeld is set while the sentinels prepare the hand-over of such a primary.
 	isHeld atomic.Bool
+	// isBypassed is set if the primary has shown that it cannot tell a cluster's clients of the front port's ports.
+	isBypassed atomic.Bool
 }
 
 // Sequence numbers of the commands sent to a sentinel: the login, the queries of one round, and a check-in. While a
@@ -49,6 +52,7 @@ type route struct {
 // belong together.
 const (
 	askLogin = iota
+	askShards
 	askRoster
 	askBefore
 	askEpoch
@@ -63,8 +67,12 @@ type source struct {
 	number uint64
 	// roster came with its last answer. It is empty for a stock or older sentinel.
 	roster checkin.Roster
+	named  naming
 	dialogue
 }
+
+// naming is the host:port that a sentinel has last given for the primary of a name.
+type naming struct{ name, primary string }
 
 // dialogue is the state of the connections to one sentinel.
 type dialogue struct {
@@ -73,6 +81,12 @@ type dialogue struct {
 	// up is set while the command connection is established.
 	up      bool
 	askedAt time.Time
+	// asked is the name of the primary that the last round was about.
+	asked string
+	// shards is the sentinel's last list of a cluster's ports, or nil.
+	shards *shardlist.Ports
+	// shardsRefusal says why there is none, if the port needs one.
+	shardsRefusal string
 	// asking is set while a polling round or a check-in awaits its replies.
 	asking bool
 	// isPolled is set if the sentinel takes no check-ins. It is asked only once on a connection, to spare its logs.
@@ -119,6 +133,15 @@ type follower struct {
 	tracker discovery.Tracker
 	memory  memory
 	contact atomic.Pointer[discovery.Contact]
+
+	// shards is used only by the leader. shard is the name of the one behind a cluster's port, or "" while none is known.
+	// era is discovery.Answer.Era.
+	shards discovery.Shards
+	shard  string
+	era    uint32
+	// routedName becomes shard once the route leads there.
+	routedName atomic.Pointer[string]
+
 	// logged is the group whose members the log has last named.
 	logged checkin.Fleet
 
@@ -160,6 +183,7 @@ func (f *follower) run(ctx context.Context) {
 	defer ticks.Stop()
 	for f.tend(); ; f.publish(ctx) {
 		f.publishHold()
+		f.publishName()
 		select {
 		case <-ctx.Done():
 			return
@@ -177,6 +201,7 @@ func (f *follower) run(ctx context.Context) {
 				f.setSources(f.tracker.Addresses())
 			}
 		}
+		f.reviewShards()
 	}
 }
 
@@ -190,6 +215,14 @@ func (f *follower) followAccess() {
 	f.access = next
 	file := fileFor(f.options.Name, next.Sentinels)
 	if file == f.memory.last.file {
+		return
+	}
+	if f.port.distance > 0 { // The first port has chosen the fleet, and keeps it for the next start.
+		f.memory.last.file = file
+		fleet := *f.port.cluster.fleet.Load()
+		fleet.Servers = nil
+		f.tracker.Continue(next.Sentinels, fleet, f.port.now())
+		f.logged = fleet
 		return
 	}
 	learned := f.memory.load(file)
@@ -224,6 +257,7 @@ func (f *follower) setSources(addresses []Address) {
 // tend dials missing connections, drops sentinels that do not answer, and polls the others.
 func (f *follower) tend() {
 	f.followAccess()
+	f.followShard()
 	for _, s := range f.sources {
 		f.noteLookup(s)
 	}
@@ -232,6 +266,9 @@ func (f *follower) tend() {
 	for _, s := range f.sources {
 		if s.asking && time.Since(s.askedAt) > answerMax+s.roster.Hold()-checkin.HoldMin {
 			f.lose(s, "does not answer")
+		}
+		if s.asking && s.asked != f.nameAt(s) { // The check-in about the former shard may be held for seconds.
+			f.hangUp(s)
 		}
 		if !s.dialled[link.Commands] {
 			f.dial(s, link.Commands)
@@ -255,11 +292,19 @@ func (f *follower) renewTLS() {
 	if f.options.TLS == nil {
 		return
 	}
-	config, err := f.access.TLS()
+	config, err := f.currentTLS()
 	f.links.SetDialer(link.Dialer{TLS: config, Names: &f.names})
 	f.tls.Store(config)
 	f.renewedAt = time.Now()
 	f.tlsTrouble = reportTLS(f.log, f.tlsTrouble, err)
+}
+
+// currentTLS leaves the files to the first port's follower, since only one goroutine may load them.
+func (f *follower) currentTLS() (*tls.Config, error) {
+	if f.port.distance > 0 {
+		return f.port.cluster.service.ports()[0].follower.tls.Load(), nil
+	}
+	return f.access.TLS()
 }
 
 // lose closes the connections to s; tend dials them again.
@@ -294,12 +339,16 @@ func (f *follower) ask(s *source) {
 	s.askedAt = time.Now()
 	s.refusal = ""
 	s.offered = checkin.Roster{}
-	if !s.isPolled {
-		f.links.Send(s.number, askRoster, [][]string{{"SENTINEL", "FRONT", f.options.Name}})
+	s.asked = f.nameAt(s)
+	if f.isLeader() {
+		f.askForShards(s)
 	}
-	address := [][]string{{"SENTINEL", "GET-MASTER-ADDR-BY-NAME", f.options.Name}}
+	if !s.isPolled {
+		f.links.Send(s.number, askRoster, [][]string{{"SENTINEL", "FRONT", s.asked}})
+	}
+	address := [][]string{{"SENTINEL", "GET-MASTER-ADDR-BY-NAME", s.asked}}
 	f.links.Send(s.number, askBefore, address)
-	f.links.Send(s.number, askEpoch, [][]string{{"SENTINEL", "MASTER", f.options.Name}})
+	f.links.Send(s.number, askEpoch, [][]string{{"SENTINEL", "MASTER", s.asked}})
 	f.links.Send(s.number, askAfter, address)
 }
 
@@ -310,7 +359,7 @@ func (f *follower) take(e link.Event) {
 	case e.Role == link.PubSub && e.Kind == link.Down:
 		s.dialled[link.PubSub] = strings.Contains(e.Text, "subscription is refused")
 	case e.Role == link.PubSub:
-		if e.Kind == link.Up || strings.Contains(e.Text, f.options.Name) {
+		if e.Kind == link.Up || strings.Contains(e.Text, f.nameAt(s)) {
 			s.again = true
 			f.ask(s)
 		}
@@ -342,9 +391,11 @@ func (f *follower) answered(s *source, e link.Event) {
 			f.lose(s, why)
 		}
 		s.refusal = ""
+	case askShards:
+		f.readShards(s, e)
 	case askRoster:
 		s.offered, _ = checkin.ParseRoster(e.Text)
-		s.refusal = "" // If the other queries pass, the sentinel is polled.
+		s.refusal = s.shardsRefusal // If the other queries pass, the sentinel is polled.
 	case askStamp:
 		f.checkedIn(s, e.Text)
 	case askBefore:
@@ -406,7 +457,10 @@ func (f *follower) setTimeouts(fleet core.Fleet) {
 // conclude ends a polling round, whose last query returned address. The sentinel's view is updated only if the first
 // query returned the same address.
 func (f *follower) conclude(s *source, address string) {
+	f.reviewShards()
 	switch s.asking = false; {
+	case s.asked != f.nameAt(s):
+		s.again = true
 	case s.refusal != "":
 		f.note(s, s.refusal)
 	case address == "":
@@ -414,9 +468,11 @@ func (f *follower) conclude(s *source, address string) {
 	case address == s.before:
 		s.roster, s.isPolled = s.offered, s.offered.Stamp == ""
 		s.noteHold(address)
-		if f.tracker.Hear(s.Address, discovery.Answer{Primary: address, Epoch: s.epoch, Roster: s.roster}, f.port.now()) {
+		answer := discovery.Answer{Primary: address, Epoch: s.epoch, Era: f.era, Roster: s.roster}
+		if f.tracker.Hear(s.Address, answer, f.port.now()) {
 			f.logAnswer(s.Address, address)
 		}
+		s.named = naming{name: s.asked, primary: address}
 		f.publishContact()
 		if !s.isPolled {
 			f.checkIn(s)
@@ -437,6 +493,9 @@ func (f *follower) publish(ctx context.Context) {
 		old = &route{end: func() {}}
 	}
 	next.primary = f.tracker.Primary()
+	if f.isLeader() && f.shards.List() == nil {
+		next.primary = ""
+	}
 	if next.primary == "" {
 		next.why = f.tracker.Troubles()
 	}

@@ -4,14 +4,12 @@ import (
 	"context"
 	"errors"
 	"io"
-	"math/rand/v2"
 	"net"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
-	"golang.org/x/sys/unix"
 
 	"valkey/frontend/resp"
 	"valkey/frontend/web"
@@ -43,7 +41,8 @@ type Options struct {
 	Linger time.Duration
 	// Waiters are the clients that wait out an outage.
 	Waiters core.Waiters
-	// MaxClients limits the number of clients, including those that are waiting for a primary.
+	// MaxClients limits the number of clients, including those that are waiting for a primary. It applies to
+	// each port.
 	MaxClients int
 	// MaxLinks replaces the default of core.Pool.MaxLinks, unless it is 0.
 	MaxLinks int
@@ -52,6 +51,8 @@ type Options struct {
 	Log     zerolog.Logger
 
 	KeepSessions bool
+	// Cluster, unless nil, adds a port for each further shard of the cluster that Name belongs to.
+	Cluster *ClusterOptions
 	// HTTP serves health checks and metrics. It is nil if they are disabled.
 	HTTP *web.Server
 
@@ -64,14 +65,24 @@ type Options struct {
 	DrainOver time.Duration
 }
 
-// port is a running front port.
+// port forwards the clients of one TCP port, and of the Unix socket, to one primary.
 type port struct {
+	// ctx ends when the front port stops.
+	ctx     context.Context
 	options Options
 	// id and number, the TCP port for clients or 0, name this process in reports.
 	id     uint64
 	number uint16
 	// hasUnixSocket is set if clients may come that way. With TLS, they all use the front port's certificate.
 	hasUnixSocket bool
+	// cluster is nil without Options.Cluster. distance is this port's from the first, and isClosed is set while it has a
+	// shard and cannot listen.
+	cluster  *cluster
+	distance int
+	isClosed atomic.Bool
+
+	listeners []net.Listener
+	accepting sync.WaitGroup
 	// started is the origin of the times that the pure cores get.
 	started  time.Time
 	follower *follower
@@ -97,25 +108,16 @@ func (f *port) now() time.Duration { return time.Since(f.started) }
 
 func (f *port) timeouts() *core.Timeouts { return f.follower.timeouts.Load() }
 
-// Serve forwards the clients of the listeners until ctx ends, or until an Order has been carried out. It closes the
-// listeners and all connections.
-func Serve(ctx context.Context, o Options, listeners ...net.Listener) error {
-	ctx, stop := context.WithCancel(ctx)
-	defer stop()
-	f := &port{options: o, stats: new(stats), refusals: o.Log.Sample(&zerolog.BurstSampler{Burst: 1, Period: logEvery})}
-	f.id, f.started = rand.Uint64(), time.Now()
-	for _, l := range listeners {
-		f.number = max(f.number, addressOf(l.Addr()).Port())
-		f.hasUnixSocket = f.hasUnixSocket || isUnix(l.Addr())
-	}
+// open makes the parts of the port, which end with ctx.
+func (f *port) open(ctx context.Context, shown *certificates) (err error) {
+	f.ctx = ctx
 	f.prober = newProber(ctx, f)
-	f.fitFileLimit()
 	defer func() {
-		for _, r := range f.relays {
-			r.close()
+		if err != nil {
+			f.closeRelays()
 		}
 	}()
-	for range o.Threads {
+	for range f.options.Threads {
 		r, err := newRelay(f)
 		if err != nil {
 			return err
@@ -128,40 +130,73 @@ func Serve(ctx context.Context, o Options, listeners ...net.Listener) error {
 		}
 		f.wakeLoops()
 	})
-	if o.KeepSessions {
-		var err error
-		if f.dispatcher, err = newDispatcher(ctx, f); err != nil {
+	if f.options.KeepSessions {
+		if f.dispatcher, err = newDispatcher(ctx, f, shown); err != nil {
 			f.follower.links.Close()
-			return err
 		}
-		defer f.dispatcher.close()
-		f.dispatcher.start()
 	}
-	f.running.Go(primeCollector)
-	// Each of these goroutines ends with ctx.
-	f.running.Go(func() { f.follower.run(ctx) })
-	f.running.Go(func() { f.follower.memory.run(ctx) })
-	for _, r := range f.relays {
-		f.running.Go(func() { r.run(ctx) })
-	}
-	if o.Standby == nil || f.awaitPrimary(ctx) && o.Standby() {
-		f.live(ctx, listeners)
-	}
-	stop()
-	closeAll(listeners)
-	f.wakeLoops()
-	f.running.Wait()
-	return nil
+	return err
 }
 
-// fitFileLimit lowers MaxClients to fit the limit on open files, which the Go runtime has already raised.
-func (f *port) fitFileLimit() {
-	var limit unix.Rlimit
-	if unix.Getrlimit(unix.RLIMIT_NOFILE, &limit) == nil && limit.Cur < uint64(2*f.options.MaxClients+reservedFiles) {
-		f.options.MaxClients = max(1, (int(limit.Cur)-reservedFiles)/2)
-		f.options.Log.Warn().Int("maxclients", f.options.MaxClients).Uint64("open_files", limit.Cur).
-			Msg("The limit on open files lowers maxclients; raise it with ulimit -n or LimitNOFILE")
+// start launches the port's goroutines, each of which ends with its context.
+func (f *port) start() {
+	if f.dispatcher != nil {
+		f.dispatcher.start()
 	}
+	f.running.Go(func() { f.follower.run(f.ctx) })
+	f.running.Go(func() { f.follower.memory.run(f.ctx) })
+	for _, r := range f.relays {
+		f.running.Go(func() { r.run(f.ctx) })
+	}
+}
+
+// close waits for the port's goroutines, and closes all connections. Its context must have ended.
+func (f *port) close() {
+	f.wakeLoops()
+	f.running.Wait()
+	if f.dispatcher != nil {
+		f.dispatcher.close()
+	}
+	f.closeRelays()
+}
+
+func (f *port) closeRelays() {
+	for _, r := range f.relays {
+		r.close()
+	}
+}
+
+// beginAccepting takes clients from the listeners until stopAccepting.
+func (f *port) beginAccepting(listeners []net.Listener) {
+	f.listeners = listeners
+	for _, l := range listeners {
+		if f.dispatcher == nil || !f.dispatcher.openAcceptor(l) {
+			f.accepting.Go(func() { f.accept(f.ctx, l) }) // The goroutine ends when its listener is closed.
+		}
+	}
+}
+
+// stopAccepting closes the listeners. From then on the number of clients only falls.
+func (f *port) stopAccepting() {
+	closeAll(f.listeners)
+	if f.dispatcher != nil {
+		f.dispatcher.closeAcceptors()
+	}
+	f.accepting.Wait()
+}
+
+func (f *port) maxClients() int64 {
+	if f.cluster != nil {
+		return f.cluster.maxClients.Load()
+	}
+	return int64(f.options.MaxClients)
+}
+
+// reaches reports whether the port leads to the primary of that name, which has answered its last probe.
+func (f *port) reaches(name string) bool {
+	routed := f.follower.routedName.Load()
+	_, isReached := f.prober.reachedServers()[f.follower.route.Load().primary]
+	return routed != nil && *routed == name && isReached
 }
 
 func (f *port) wakeLoops() {
@@ -193,7 +228,7 @@ func (f *port) warnOfAccept(err error) { f.refusals.Warn().Err(err).Msg("A clien
 
 // seat counts a new client, unless there are Options.MaxClients already.
 func (f *port) seat() bool {
-	if f.stats.clients.Add(1) > int64(f.options.MaxClients) {
+	if f.stats.clients.Add(1) > f.maxClients() {
 		f.stats.clients.Add(-1)
 		return false
 	}
@@ -263,10 +298,10 @@ func (f *port) reach(ctx context.Context, client net.Conn, connect func(r *route
 		case <-time.After(pause):
 			pause = min(2*pause, t.Retry)
 		case <-time.After(t.Wait - time.Since(began)):
-			return core.ErrNoPrimary(f.options.Name, t.Wait, why)
+			return core.ErrNoPrimary(f.follower.name(), t.Wait, why)
 		}
 		if hasLeft(client) {
-			return core.ErrNoPrimary(f.options.Name, time.Since(began).Round(time.Millisecond), why)
+			return core.ErrNoPrimary(f.follower.name(), time.Since(began).Round(time.Millisecond), why)
 		}
 	}
 }

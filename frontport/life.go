@@ -3,7 +3,6 @@ package frontport
 import (
 	"context"
 	"net"
-	"sync"
 	"time"
 
 	"valkey/frontport/core"
@@ -40,80 +39,84 @@ func (f *port) awaitPrimary(ctx context.Context) bool {
 	return true
 }
 
-// live accepts clients until an Order arrives, and returns when the order has been carried out or ctx has ended.
-func (f *port) live(ctx context.Context, listeners []net.Listener) {
-	httpCtx, stopHTTP := context.WithCancel(ctx)
+// live accepts clients until an Order arrives, and returns when the order has been carried out or the front port stops.
+func (s *service) live(listeners []net.Listener) {
+	httpCtx, stopHTTP := context.WithCancel(s.ctx)
 	defer stopHTTP()
-	if w := f.options.HTTP; w != nil {
-		f.addRoutes(w)
-		f.running.Go(func() { w.Serve(httpCtx) }) // The goroutine ends with httpCtx.
+	if w := s.options.HTTP; w != nil {
+		s.addRoutes(w)
+		s.running.Go(func() { w.Serve(httpCtx) }) // The goroutine ends with httpCtx.
 	}
-	var accepting sync.WaitGroup
-	for _, l := range listeners {
-		if f.dispatcher == nil || !f.dispatcher.openAcceptor(l) {
-			accepting.Go(func() { f.accept(ctx, l) }) // The goroutine ends when its listener is closed.
-		}
+	s.ports()[0].beginAccepting(listeners)
+	if s.cluster != nil {
+		s.cluster.beginAccepting()
 	}
-	order := f.awaitOrder(ctx)
-	f.stopping.Store(order == Drain)
-	f.isFormer.Store(order == Retire)
-	closeAll(listeners)
-	if f.dispatcher != nil {
-		f.dispatcher.closeAcceptors()
+	order := s.awaitOrder()
+	if s.cluster != nil {
+		s.cluster.release()
 	}
-	accepting.Wait() // From here on the number of clients only falls.
-	if w := f.options.HTTP; w != nil && order == Retire {
+	for _, f := range s.ports() {
+		f.stopping.Store(order == Drain)
+		f.isFormer.Store(order == Retire)
+	}
+	for _, f := range s.ports() {
+		f.stopAccepting()
+	}
+	if w := s.options.HTTP; w != nil && order == Retire {
 		// HTTP requests that were already accepted are still answered. Later ones go to the new process.
 		w.StopAccepting()
 		time.AfterFunc(core.LingerMax, stopHTTP)
 		defer func() { <-httpCtx.Done() }()
 	}
-	f.serveOut(ctx, order)
+	s.serveOut(order)
 }
 
-// awaitOrder waits for the first Order. If ctx ends first it returns Drain, and the clients get no time to finish.
-func (f *port) awaitOrder(ctx context.Context) Order {
+// awaitOrder waits for the first Order. If the front port stops first it returns Drain, and the clients get no time to
+// finish.
+func (s *service) awaitOrder() Order {
 	select {
-	case <-ctx.Done():
+	case <-s.ctx.Done():
 		return Drain
-	case order := <-f.options.Orders:
+	case order := <-s.options.Orders:
 		return order
 	}
 }
 
-// serveOut returns when the last client has left, a drain has run out of time, or ctx has ended.
-func (f *port) serveOut(ctx context.Context, order Order) {
+// serveOut returns when the last client has left, a drain has run out of time, or the front port stops.
+func (s *service) serveOut(order Order) {
 	looks := time.NewTicker(vacantEvery)
 	defer looks.Stop()
 	var overdue <-chan time.Time
-	for ctx.Err() == nil && f.stats.clients.Load() > 0 {
+	for s.ctx.Err() == nil && s.clients() > 0 {
 		if order == Drain && overdue == nil {
-			f.beginDrain()
-			overdue = time.After(f.options.DrainOver + 2*drainGrace)
+			s.beginDrain()
+			overdue = time.After(s.options.DrainOver + 2*drainGrace)
 		}
 		select {
-		case <-ctx.Done():
+		case <-s.ctx.Done():
 		case <-looks.C:
-		case order = <-f.options.Orders:
+		case order = <-s.options.Orders:
 		case <-overdue:
-			f.options.Log.Warn().Int64("clients", f.stats.clients.Load()).
+			s.options.Log.Warn().Int64("clients", s.clients()).
 				Msg("The drain has run out of time, and closes the remaining connections")
 			return
 		}
 	}
 }
 
-func (f *port) beginDrain() {
-	over := f.options.DrainOver
-	f.options.Log.Info().Int64("clients", f.stats.clients.Load()).Int64("over_ms", over.Milliseconds()).
+func (s *service) beginDrain() {
+	over := s.options.DrainOver
+	s.options.Log.Info().Int64("clients", s.clients()).Int64("over_ms", over.Milliseconds()).
 		Msg("Draining the connections")
 	d := &drain{began: time.Now(), over: over}
-	for _, r := range f.relays {
-		r.drain.Store(d)
-		r.wake()
-	}
-	if f.dispatcher != nil {
-		f.dispatcher.drain(over)
+	for _, f := range s.ports() {
+		for _, r := range f.relays {
+			r.drain.Store(d)
+			r.wake()
+		}
+		if f.dispatcher != nil {
+			f.dispatcher.drain(over)
+		}
 	}
 }
 

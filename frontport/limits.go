@@ -45,6 +45,17 @@ const (
 	refreshMax = 300 * time.Millisecond
 )
 
+// Limits of a cluster's ports.
+const (
+	// reviewPortsEvery is the interval between looks at which shards are served.
+	reviewPortsEvery = 500 * time.Millisecond
+	// reopenEvery is the least pause between two attempts to open a port. It is met by every second look.
+	reopenEvery = 900 * time.Millisecond
+	// filesPerPort is how many descriptors a shard's port is given for each thread, besides its clients': for listeners,
+	// pollers, links and the connections to the sentinels.
+	filesPerPort = 24
+)
+
 // Limits of the event loops for kept sessions.
 const (
 	// looksMax is the most extra polls for ready sockets that one iteration of a loop makes before it writes to the

@@ -13,6 +13,7 @@ import (
 	"valkey/frontport/core"
 	"valkey/internal/bytequeue"
 	"valkey/internal/sockets"
+	"valkey/protocol/mux"
 )
 
 // loop is an event loop that owns a share of the kept sessions, and the links that carry them. Each turn (iteration)
@@ -27,6 +28,8 @@ type loop struct {
 	route *route
 	// config is the TLS configuration with which the pool's open links were made, or nil.
 	config *tls.Config
+	// shardPorts is what the pool was last told of a cluster's ports, or nil.
+	shardPorts *mux.ShardPorts
 	// started is the origin of the pool's times.
 	started time.Time
 
@@ -63,6 +66,9 @@ func newLoop(d *dispatcher, index int) (*loop, error) {
 	l.pool = core.NewPool(&poolShell{loop: l}, d.port.options.Name)
 	l.pool.Waiters = d.port.options.Waiters
 	l.pool.MaxLinks = cmp.Or(d.port.options.MaxLinks, l.pool.MaxLinks)
+	if c := d.port.cluster; c != nil {
+		l.pool.ServeCluster(c.options.Host)
+	}
 	l.followRoute()
 	return l, nil
 }
@@ -195,6 +201,7 @@ func (l *loop) followRoute() {
 		l.pool.RetireLinks()
 	}
 	next := port.follower.route.Load()
+	l.followCluster() // The ports are published before the first route, so no session begins without them.
 	if next != l.route {
 		l.route = next
 		var noPrimary error
@@ -205,6 +212,18 @@ func (l *loop) followRoute() {
 	}
 	l.pool.OldServerPauses = port.follower.oldServerPauses.Load()
 	l.pool.Hold(next.isHeld.Load() && next.isAdapted.Load())
+}
+
+func (l *loop) followCluster() {
+	port := l.dispatcher.port
+	if port.cluster == nil {
+		return
+	}
+	l.pool.Name = port.follower.name()
+	if open := port.cluster.open.Load(); open != l.shardPorts {
+		l.shardPorts = open
+		l.pool.TellShardPorts(*open)
+	}
 }
 
 // close closes the loop's sessions and sockets. It must be called only after run and all callers of post have returned.

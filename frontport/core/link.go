@@ -70,6 +70,7 @@ func (k *Link) Connected(socket LinkSocket, level keep.LinkLevel, name uint64) {
 	}
 	k.watch.connected(name)
 	k.dropPredecessor()
+	k.openWithShardPorts()
 	k.watch.ping()
 	k.pool.links.queue(k)
 }
@@ -150,7 +151,8 @@ func (k *Link) take(f *mux.Frame) error {
 	t := k.streams[f.Stream]
 	switch {
 	case f.Stream > k.lastID, f.Kind == mux.KindOpen, f.Kind == mux.KindEnd, f.Kind == mux.KindConfirm,
-		f.Kind == mux.KindNote, f.Kind == mux.KindPing, f.Kind == mux.KindDrop, f.Kind == mux.KindMigrate:
+		f.Kind == mux.KindNote, f.Kind == mux.KindPing, f.Kind == mux.KindDrop, f.Kind == mux.KindMigrate,
+		f.Kind == mux.KindShardPort:
 		return mux.ErrFrame
 	case f.Kind == mux.KindPong:
 		k.watch.takePong(f)

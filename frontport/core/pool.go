@@ -28,9 +28,12 @@ type Pool struct {
 	// HeardAt is when the primary last sent something on a shared link. Only the pool sets it.
 	HeardAt time.Duration
 
+	// Name is the sentinels' name for the primary.
+	Name string
+
 	shell Shell
-	// name is the sentinels' name for the primary.
-	name string
+	// cluster is nil unless ServeCluster has been called.
+	cluster *clusterPorts
 	// noPrimary says why no primary is known. It is nil if one is.
 	noPrimary error
 
@@ -67,7 +70,7 @@ type Pool struct {
 
 // NewPool returns an empty pool for the primary that the sentinels know by name.
 func NewPool(shell Shell, name string) *Pool {
-	p := &Pool{MaxLinks: DefaultMaxLinks, shell: shell, name: name}
+	p := &Pool{MaxLinks: DefaultMaxLinks, Name: name, shell: shell}
 	p.links = links{pool: p, open: map[linkKey]*Link{}, failed: map[linkKey]uint64{}}
 	p.watcher.pool, p.mover.pool = p, p
 	return p

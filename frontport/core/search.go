@@ -142,6 +142,7 @@ func (q *search) try() {
 func (q *search) terms() *keep.Terms {
 	s := q.session
 	terms := &keep.Terms{WaitMs: s.pool.Timeouts.ProtectedWait.Milliseconds(), Sent: s.requests.doubtful, Deltas: true}
+	terms.Entrance = s.entrance()
 	if q.recovery != nil {
 		question := q.recovery.question
 		if question.WaitMs > 0 {
@@ -278,7 +279,7 @@ func (q *search) tick() {
 	switch {
 	case s.search == nil:
 	case trouble != nil && q.isOverdue():
-		s.exit.abandon(ErrNoPrimary(p.name, max(q.wait(), (p.Now-q.waitsSince).Truncate(time.Second)), trouble.Error()))
+		s.exit.abandon(ErrNoPrimary(p.Name, max(q.wait(), (p.Now-q.waitsSince).Truncate(time.Second)), trouble.Error()))
 	case s.phase == resting && p.Now >= q.due:
 		q.seek()
 	}

@@ -25,7 +25,7 @@ func (s *Session) endure(silence time.Duration, isCutOff bool) {
 		s.exit.finish()
 	} else if s.hasWaitedEnough(unserved) {
 		s.replies.held.Clear(&s.pool.blocks)
-		s.exit.abandon(ErrNoPrimary(s.pool.name, silence.Round(time.Second), errSilent.Error()))
+		s.exit.abandon(ErrNoPrimary(s.pool.Name, silence.Round(time.Second), errSilent.Error()))
 	}
 	s.advance()
 }

@@ -20,6 +20,8 @@ const (
 	requestBytesMax = 1 << 20
 	// requestMax is the timeout for reading a reload request.
 	requestMax = 5 * time.Second
+	// lendMax is the timeout for passing the ports of a cluster's shards to another process.
+	lendMax = 2 * time.Second
 	// acceptPause is the delay after a failed accept, as when descriptors have run out.
 	acceptPause = 50 * time.Millisecond
 )

@@ -90,14 +90,18 @@ func Begin() (*Process, error) {
 // Listen is net.Listen for TCP, but reuses the inherited socket if the former process listened on the same address.
 func (p *Process) Listen(network, address string) (net.Listener, error) {
 	l, err := p.inherited.take(socketName(network, address), func() (net.Listener, error) {
-		var c net.ListenConfig
-		c.SetMultipathTCP(false)
-		return c.Listen(context.Background(), network, address)
+		return listenTCP(network, address)
 	})
 	if err != nil {
 		return nil, err
 	}
 	return p.share(socketName(network, address), l)
+}
+
+func listenTCP(network, address string) (net.Listener, error) {
+	var c net.ListenConfig
+	c.SetMultipathTCP(false)
+	return c.Listen(context.Background(), network, address)
 }
 
 // share records l for the next process, and returns it.

@@ -1,7 +1,6 @@
 package reload
 
 import (
-	"cmp"
 	"net"
 	"os"
 	"syscall"
@@ -27,18 +26,13 @@ func (s sockets) take(name string, open func() (net.Listener, error)) (net.Liste
 
 // add stores a copy of l's descriptor in s, which keeps the socket open after l is closed.
 func (s sockets) add(name string, l net.Listener) error {
-	raw, err := l.(syscall.Conn).SyscallConn()
-	if err != nil {
+	return onDescriptor(l.(syscall.Conn), func(fd int) error {
+		copied, err := unix.FcntlInt(uintptr(fd), unix.F_DUPFD_CLOEXEC, 0)
+		if err == nil {
+			s[name] = copied
+		}
 		return err
-	}
-	var copied int
-	var failure error
-	err = raw.Control(func(fd uintptr) { copied, failure = unix.FcntlInt(fd, unix.F_DUPFD_CLOEXEC, 0) })
-	if err := cmp.Or(err, failure); err != nil {
-		return err
-	}
-	s[name] = copied
-	return nil
+	})
 }
 
 func (s sockets) close() {

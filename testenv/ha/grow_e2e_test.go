@@ -31,7 +31,8 @@ func TestFleetGrowsToThreeShardsAndBack(t *testing.T) {
 	op.convertUnderLoad()
 
 	c := &ha.StrictCluster{Shards: []*ha.Fleet{op.Fleet}}
-	loads := []*counters{startGoRedisCounters(t, c), startValkeyGoCounters(t, c)}
+	servers := c.Servers().Addrs()
+	loads := []*counters{startGoRedisCounters(t, servers...), startValkeyGoCounters(t, servers...)}
 	step := func(words ...string) {
 		t.Helper()
 		op.succeeds(words...)
@@ -233,16 +234,16 @@ type counters struct {
 	wrong  []string
 }
 
-func startGoRedisCounters(t *testing.T, c *ha.StrictCluster) *counters {
-	client := redis.NewClusterClient(&redis.ClusterOptions{Addrs: c.Servers().Addrs()})
+func startGoRedisCounters(t *testing.T, addresses ...string) *counters {
+	client := redis.NewClusterClient(&redis.ClusterOptions{Addrs: addresses})
 	t.Cleanup(func() { client.Close() })
 	return startCounters(t, "go-redis", func(key string) (int64, error) {
 		return client.Incr(context.Background(), key).Result()
 	})
 }
 
-func startValkeyGoCounters(t *testing.T, c *ha.StrictCluster) *counters {
-	client, err := valkey.NewClient(valkey.ClientOption{InitAddress: c.Servers().Addrs()})
+func startValkeyGoCounters(t *testing.T, addresses ...string) *counters {
+	client, err := valkey.NewClient(valkey.ClientOption{InitAddress: addresses})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -300,8 +301,8 @@ func (c *counters) awaitRound(t *testing.T) {
 	testenv.Eventually(t, testenv.Patience, "a round of "+c.library, func() bool { return c.finishedRounds() >= next })
 }
 
-// verify ends the load, and reads the counters from a server that has all slots.
-func (c *counters) verify(t *testing.T, primary *ha.Node) {
+// verifyReplies ends the load, which must have had no error and no wrong count.
+func (c *counters) verifyReplies(t *testing.T) {
 	t.Helper()
 	c.stop()
 	if len(c.wrong) > 0 {
@@ -310,6 +311,12 @@ func (c *counters) verify(t *testing.T, primary *ha.Node) {
 	if len(c.errors) > 0 {
 		t.Fatalf("%s has got %d errors, and first %s", c.library, len(c.errors), c.errors[0])
 	}
+}
+
+// verify is verifyReplies, and then reads the counters from a server that has all slots.
+func (c *counters) verify(t *testing.T, primary *ha.Node) {
+	t.Helper()
+	c.verifyReplies(t)
 	for i := range counterKeys {
 		if v, err := ha.Ask(primary, testenv.Patience, "GET", c.key(i)); v != strconv.FormatInt(c.rounds, 10) {
 			testenv.Lost(t, "after %d rounds %s is %v, %v", c.rounds, c.key(i), v, err)

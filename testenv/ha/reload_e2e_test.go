@@ -39,8 +39,14 @@ type service struct {
 
 func startService(t *testing.T, f *ha.Fleet, more ...string) *service {
 	t.Helper()
-	dir := t.TempDir()
-	port, httpPort := freePort(t), freePort(t)
+	s := newService(t, f, freePort(t), more...)
+	s.start()
+	return s
+}
+
+func newService(t *testing.T, f *ha.Fleet, port string, more ...string) *service {
+	t.Helper()
+	dir, httpPort := t.TempDir(), freePort(t)
 	s := &service{t: t, link: filepath.Join(dir, "valkey-sentinel"), addr: "127.0.0.1:" + port}
 	s.http = "127.0.0.1:" + httpPort
 	s.options = append([]string{
@@ -48,7 +54,6 @@ func startService(t *testing.T, f *ha.Fleet, more ...string) *service {
 		"--wait-milliseconds", fmt.Sprint(testenv.Patience.Milliseconds()), "--reload-socket", filepath.Join(dir, "s"),
 	}, more...)
 	s.install(testenv.Ours.Tool(t, "valkey-sentinel"))
-	s.start()
 	return s
 }
 

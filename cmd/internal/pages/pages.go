@@ -145,6 +145,10 @@ func frontOptions() manual.Section {
 			"(16). Raise it if a filter drops the packets of several clients at a time."),
 		option("--io-threads", "<n>", "Number of threads that forward, also for kept sessions (1)."),
 		option("--keep-sessions", "", "Carry the clients' sessions to the next primary, instead of closing them."),
+		option("--cluster", "", "Serve the strict cluster that --name is a shard of, with a port for each shard from "+
+			"--port up. It needs --keep-sessions."),
+		option("--announce-host", "<host>", "The host at which clients find those ports; by default the address that "+
+			"they have connected to."),
 		option("--drain-milliseconds", "<ms>", "On SIGTERM or SIGINT, end each connection between two requests, "+
 			"spread over this time. A second signal stops at once."),
 		option("--reload-socket", "<path>", "The Unix socket by which front reload reaches the running front port."),

@@ -15,6 +15,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rs/zerolog"
 	"github.com/urfave/cli/v2"
 
 	"valkey/cmd/internal/commandline"
@@ -57,7 +58,8 @@ type frontArgs struct {
 	lingerMs, maxLinks           int
 	maxClients, threads          int
 	tls, keepSessions, waitIsSet bool
-	prefersLearned               bool
+	prefersLearned, isCluster    bool
+	announceHost                 string
 	httpPort                     int
 	httpBind, reloadSocket       string
 	unixSocket, unixPermText     string
@@ -85,6 +87,8 @@ func (a *frontArgs) flags() []cli.Flag {
 		&cli.IntFlag{Name: "io-threads", Value: 1, Destination: &a.threads},
 		&cli.StringFlag{Name: "sentinel-user", Destination: &a.user},
 		&cli.BoolFlag{Name: "keep-sessions", Destination: &a.keepSessions},
+		&cli.BoolFlag{Name: "cluster", Destination: &a.isCluster},
+		&cli.StringFlag{Name: "announce-host", Destination: &a.announceHost},
 		&cli.IntFlag{Name: "drain-milliseconds", Destination: &a.drainMs},
 		&cli.StringFlag{Name: "reload-socket", Destination: &a.reloadSocket},
 		&cli.IntFlag{Name: "http-port", Destination: &a.httpPort},
@@ -115,7 +119,7 @@ func (a *frontArgs) parse(args []string, password string) (o frontport.Options, 
 	case a.maxLinks < core.DefaultMaxLinks || a.maxLinks > frontLinksMax:
 		return o, fmt.Errorf("--max-links takes a number from %d to %d", core.DefaultMaxLinks, frontLinksMax)
 	}
-	if err := errors.Join(a.parseUnixPerm(), inRange("port", cmp.Or(a.port, 1), 65535),
+	if err := errors.Join(a.checkCluster(), a.parseUnixPerm(), inRange("port", cmp.Or(a.port, 1), 65535),
 		inRange("io-threads", a.threads, frontThreadsMax),
 		inRange("wait-milliseconds", a.waitMs, int(frontWaitMax.Milliseconds())),
 		inRange("linger-milliseconds", cmp.Or(a.lingerMs, 1), int(frontWaitMax.Milliseconds())),
@@ -171,6 +175,21 @@ func changesList(former, next reload.Settings) bool {
 	a, errFormer := new(frontArgs).parse(former.Args[1:], former.Getenv(pages.FrontPassword))
 	b, errNext := new(frontArgs).parse(next.Args[1:], next.Getenv(pages.FrontPassword))
 	return errFormer == nil && errNext == nil && !a.HasSameList(&b)
+}
+
+func (a *frontArgs) checkCluster() error {
+	switch {
+	case !a.isCluster && a.announceHost != "":
+		return errors.New("--announce-host needs --cluster")
+	case !a.isCluster:
+	case !a.keepSessions:
+		return errors.New("--cluster needs --keep-sessions")
+	case a.unixSocket != "":
+		return errors.New("--cluster takes no --unixsocket, since a cluster's clients find the shards by TCP ports")
+	case a.announceHost != "" && !hosts.IsHost(a.announceHost, true):
+		return fmt.Errorf("--announce-host: %q is no host name or IP address", a.announceHost)
+	}
+	return nil
 }
 
 func (a *frontArgs) parseUnixPerm() error {
@@ -272,6 +291,11 @@ func (a *frontArgs) serve(ctx context.Context, o frontport.Options, settings rel
 	for _, l := range listeners {
 		o.Log.Info().Stringer("address", l.Addr()).Str("name", o.Name).Msg("The front port is ready to accept connections")
 	}
+	if a.isCluster {
+		if o.Cluster, err = a.clusterOptions(process, listeners, o.Log); err != nil {
+			return err
+		}
+	}
 	if a.httpPort != 0 {
 		config.HttpPort, config.HttpBind = int64(a.httpPort), strings.Split(a.httpBind, ",")
 		config.HttpToken = os.Getenv(pages.FrontToken)
@@ -284,6 +308,20 @@ func (a *frontArgs) serve(ctx context.Context, o frontport.Options, settings rel
 		Settings: settings, PasswordVariable: pages.FrontPassword, Access: a.accessAfter, Socket: a.reloadSocket,
 		ChangesList: changesList, Ready: func() { shell.TellReady(o.Log, config) },
 	}, o, listeners)
+}
+
+func (a *frontArgs) clusterOptions(
+	process *reload.Process, listeners []net.Listener, log zerolog.Logger,
+) (*frontport.ClusterOptions, error) {
+	o := &frontport.ClusterOptions{Host: a.announceHost, FitLoops: func(loops int) { shell.FitProcs(loops, nil) }}
+	for _, l := range listeners {
+		above, err := process.PortsAbove(l, log)
+		if err != nil {
+			return nil, err
+		}
+		o.Ranges = append(o.Ranges, above)
+	}
+	return o, nil
 }
 
 // stateFolders returns where the learned sentinels may be kept: the folder that systemd or the operator provides, or

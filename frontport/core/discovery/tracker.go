@@ -35,6 +35,8 @@ type Answer struct {
 	// Primary is a host:port, and Epoch its config epoch.
 	Primary string
 	Epoch   uint64
+	// Era counts how often another shard has taken the port. Epochs can be compared only within an era.
+	Era uint32
 	// Roster is empty for a stock or older sentinel.
 	Roster checkin.Roster
 }
@@ -78,7 +80,7 @@ func (t *Tracker) Hear(at Address, a Answer, now time.Duration) (isNews bool) {
 	if isNews = !s.answers(); isNews {
 		s.answersSince = now
 	}
-	s.view = view{primary: a.Primary, epoch: a.Epoch, heardAt: now}
+	s.view = view{primary: a.Primary, era: a.Era, epoch: a.Epoch, heardAt: now}
 	s.roster, s.toldAt = a.Roster, now
 	t.review(now)
 	return isNews

@@ -1,0 +1,225 @@
+//go:build e2e
+
+package ha_test
+
+import (
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+
+	"valkey/internal/slot"
+	"valkey/testenv"
+	"valkey/testenv/ha"
+)
+
+// clusterFront is a front port with --cluster.
+type clusterFront struct {
+	*service
+	first int
+}
+
+// reservePorts returns the first of three free ports in a row.
+func reservePorts(t *testing.T) int {
+	t.Helper()
+	for {
+		first := testenv.Port(t)
+		_, second := testenv.ReservePort(first + 1)
+		_, third := testenv.ReservePort(first + 2)
+		if second == nil && third == nil {
+			return first
+		}
+	}
+}
+
+func startClusterFront(t *testing.T, f *ha.Fleet, first int, more ...string) *clusterFront {
+	t.Helper()
+	s := newService(t, f, strconv.Itoa(first), append([]string{"--keep-sessions", "--cluster"}, more...)...)
+	s.start()
+	return &clusterFront{service: s, first: first}
+}
+
+func (s *clusterFront) at(distance int) *ha.Node {
+	return &ha.Node{Name: "front", Addr: "127.0.0.1:" + strconv.Itoa(s.first+distance)}
+}
+
+// leadsTo waits until the ports lead to these shards, from the first on.
+func (s *clusterFront) leadsTo(shards ...*ha.Fleet) {
+	s.t.Helper()
+	for distance, f := range shards {
+		says(s.t, s.at(distance), replyOf(f.Settle(s.t), "CLUSTER", "MYSHARDID"), "CLUSTER", "MYSHARDID")
+	}
+}
+
+// loads has the counters of each library.
+type loads []*counters
+
+// startLoads gives the libraries only the first port.
+func (s *clusterFront) startLoads() loads {
+	return loads{startGoRedisCounters(s.t, s.addr), startValkeyGoCounters(s.t, s.addr)}
+}
+
+func (all loads) awaitRound(t *testing.T) {
+	t.Helper()
+	for _, load := range all {
+		load.awaitRound(t)
+	}
+}
+
+func (all loads) verifyReplies(t *testing.T) {
+	t.Helper()
+	for _, load := range all {
+		load.verifyReplies(t)
+	}
+}
+
+func TestClusterBehindAFrontPortNeverChanges(t *testing.T) {
+	t.Parallel()
+	c := ha.StartStrictCluster(t, ha.Options{Shipped: true, NoFront: true}, 2)
+	s := startClusterFront(t, c.Shards[1], reservePorts(t))
+	picture := func() string {
+		return replyOf(s.at(0), "CLUSTER", "SLOTS") + replyOf(s.at(1), "CLUSTER", "NODES") +
+			replyOf(s.at(1), "CLUSTER", "MYID")
+	}
+	before := picture()
+	shown := before + replyOf(s.at(0), "CLUSTER", "SHARDS")
+	for _, n := range c.Servers() {
+		if strings.Contains(shown, strconv.Itoa(n.Port())) || strings.Contains(shown, replyOf(n, "CLUSTER", "MYID")) {
+			t.Errorf("a client of the front port is shown %s:\n%s", n.Name, shown)
+		}
+		wantReply(t, c.Servers()[0], n.Addr, "CLUSTER", "NODES")
+	}
+	owner, other := s.at(0), s.at(1)
+	if replyOf(owner, "GET", lowKey) != "<nil>" { // The sentinels have begun to watch both shards at once.
+		owner, other = other, owner
+	}
+	wantReply(t, other, fmt.Sprintf("MOVED %d %s", lowSlot.First, owner.Addr), "GET", lowKey)
+
+	loads := s.startLoads()
+	worker, subscriber := talk{testenv.Connect(t, owner.Addr), t}, talk{testenv.Connect(t, owner.Addr), t}
+	worker.play("BLPOP " + lowKey + " 0")
+	subscriber.play("SSUBSCRIBE " + lowKey + " => ssubscribe")
+	for i, f := range c.Shards {
+		loads.awaitRound(t)
+		old := f.Settle(t)
+		f.Crash(t, old)
+		loads.awaitRound(t)
+		noError(t, f.Start(old))
+		c.Settle(t)
+		wantReply(t, owner, "1", "SPUBLISH", lowKey, i)
+		subscriber.play(fmt.Sprintf("=> [smessage %s %d]", lowKey, i))
+	}
+	old := c.Shards[0].Settle(t)
+	says(t, c.Shards[0].Sentinels[0], "OK", "SENTINEL", "FAILOVER", ha.Name, "COORDINATED")
+	says(t, old, "role:slave", "INFO", "replication")
+	loads.awaitRound(t)
+	wantReply(t, owner, "1", "RPUSH", lowKey, "job")
+	worker.play("=> job")
+	loads.verifyReplies(t)
+	if after := picture(); after != before {
+		t.Errorf("the failovers have changed\n%s\ninto\n%s", before, after)
+	}
+}
+
+func TestFrontPortFollowsAFleetToThreeShardsAndBack(t *testing.T) {
+	t.Parallel()
+	op := newOperator(t, ha.Options{Strict: true, Sharded: true}, nil)
+	op.settle()
+	s := startClusterFront(t, op.Fleet, reservePorts(t))
+	early := talk{testenv.Connect(t, s.addr), t}
+	early.play("SET plain 1 => OK")
+	op.succeeds("shard", "adopt", ha.Name, "--yes")
+	early.play("CLUSTER NODES => " + s.addr + "@0 myself,master")
+	loads := s.startLoads()
+
+	c := &ha.StrictCluster{Shards: []*ha.Fleet{op.Fleet}}
+	add := func(name string) *ha.Fleet {
+		f := c.StartSpare(t, name)
+		op.succeeds(append([]string{"shard", "add", "--yes", name}, ha.Cluster(f.Servers).Addrs()...)...)
+		return f
+	}
+	s.reload("") // The loads stay with a former process, which opens no port.
+	two := add("two")
+	s.leadsTo(op.Fleet, two)
+	s.reload("") // The parent has never seen the second port.
+
+	squatter, err := net.Listen("tcp", s.at(2).Addr)
+	noError(t, err)
+	three := add("three")
+	says(t, op.Sentinels[0], "a front port cannot open "+s.at(2).Addr, "SENTINEL", "CKQUORUM", "three")
+	s.awaitPage("/accepting", fmt.Sprintf("port %d: the port cannot be opened", s.first+2))
+	s.awaitPage("/ready", "200 OK")
+	op.fails("the front port at "+s.at(2).Addr+" does not serve three", "rebalance", "--yes", "--timeout", "3")
+	noError(t, squatter.Close())
+	op.succeeds("rebalance", "--yes")
+	loads.awaitRound(t)
+	s.leadsTo(op.Fleet, two, three)
+	if out := op.succeeds("topology"); !strings.Contains(out, s.at(2).Addr) {
+		t.Errorf("topology lacks %s", s.at(2).Addr)
+	}
+
+	op.succeeds("shard", "remove", ha.Name)
+	s.leadsTo(two, two, three)
+	noError(t, op.Kill(syscall.SIGKILL, op.Servers...))
+	loads.awaitRound(t)
+	early.play("PING => PONG")
+	loads.verifyReplies(t)
+
+	// Another machine has only the name of the removed shard.
+	startClusterFront(t, op.Fleet, reservePorts(t)).leadsTo(two, two, three)
+}
+
+func TestShardWithoutAPortIsNeverNamed(t *testing.T) {
+	t.Parallel()
+	c := ha.StartStrictCluster(t, ha.Options{}, 2)
+	first := reservePorts(t)
+	squatter, err := net.Listen("tcp", "127.0.0.1:"+strconv.Itoa(first+1))
+	noError(t, err)
+	s := startClusterFront(t, c.Shards[0], first, "--announce-host", "front.example")
+	all := fmt.Sprintf("[[0 %d [front.example %d ", slot.Count-1, first)
+	wantReply(t, s.at(0), all, "CLUSTER", "SLOTS")
+	replies := []string{replyOf(s.at(0), "GET", lowKey), replyOf(s.at(0), "GET", highKey)}
+	if !slices.ContainsFunc(replies, func(r string) bool { return strings.Contains(r, "SLOTDOWN The front port") }) {
+		t.Errorf("the keys of the two shards get %q", replies)
+	}
+	if !strings.Contains(s.Log(), strconv.Itoa(first+1)+": bind: address already in use") {
+		t.Errorf("the log does not name the port:\n%s", s.Log())
+	}
+	noError(t, squatter.Close())
+	says(t, s.at(0), fmt.Sprintf("front.example %d ", first+1), "CLUSTER", "SLOTS")
+}
+
+func TestShardsKeepTheirPortsIfTheSentinelsLoseTheirLog(t *testing.T) {
+	t.Parallel()
+	c := ha.StartStrictCluster(t, ha.Options{}, 1)
+	op := &operator{Fleet: c.Shards[0], t: t, cli: testenv.Ours.Tool(t, "valkey-cli")}
+	s := startClusterFront(t, op.Fleet, reservePorts(t))
+	for _, name := range []string{"two", "three"} {
+		op.succeeds(append([]string{"shard", "add", name}, ha.Cluster(c.StartSpare(t, name).Servers).Addrs()...)...)
+	}
+	op.succeeds("shard", "remove", "two")
+	one, three := c.Shards[0], c.Shards[2]
+	s.leadsTo(one, one, three)
+
+	noError(t, op.Kill(syscall.SIGKILL, op.Sentinels...))
+	for _, n := range op.Sentinels {
+		logs, _ := filepath.Glob(filepath.Join(filepath.Dir(op.Log(n)), "*quorum*"))
+		if len(logs) == 0 {
+			t.Fatalf("%s has no log", n.Name)
+		}
+		for _, path := range logs {
+			noError(t, os.RemoveAll(path))
+		}
+	}
+	noError(t, op.Start(op.Sentinels...))
+	testenv.Eventually(t, testenv.Patience, "the ports are agreed again", func() bool {
+		history := func(name string) string { return replyOf(op.Sentinels[0], "SENTINEL", "HISTORY", name) }
+		return strings.Contains(history(ha.Name)+history("three"), "front-ports")
+	})
+	startClusterFront(t, op.Fleet, reservePorts(t)).leadsTo(one, one, three)
+}
