@@ -15,6 +15,7 @@ func TestFrontPortChecksInUnderTheReleasedRule(t *testing.T) {
 	operator, front := s.client(), s.client()
 	for _, step := range [][2]string{
 		{"AUTH front p", "OK"}, {"SENTINEL FRONT m", `"stamp"`}, {"SENTINEL FRONT n", "No such master"},
+		{"SENTINEL FRONT-SHARDS n", "No such master"}, {"SENTINEL FRONT-SHARDS m ports", "malformed"},
 		{`SENTINEL FRONT m 0 {"port":"<b>"}`, "malformed"}, {`SENTINEL FRONT m 0 {"id":1,"port":6400}`, ""},
 	} {
 		if got := say(front, step[0]); !strings.Contains(got, step[1]) {

@@ -15,7 +15,7 @@ func TestFrontPortHearsOnlyOfTheLevelThatItAsksFor(t *testing.T) {
 		{5, "+OK 4\r\n", keep.Plain},
 		{5 | 1<<31, "+OK 4 PINGS\r\n", keep.Pings},
 		{5 | 1<<31 | 1<<30, "+OK 4 PINGS\r\n", keep.Pings},
-		{5 | keep.AsksForMigration, "+OK 4 CHALLENGES MIGRATION\r\n", keep.Challenges},
+		{5 | keep.AsksForMigration, "+OK 4 SHARDS CHALLENGES MIGRATION\r\n", keep.ShardPorts},
 	} {
 		line := string(keep.LinkAnswer(c.number, 4))
 		if loops, level, ok := keep.ParseLinkAnswer(line); line != c.line || !ok || loops != 4 || level != c.level {

@@ -9,6 +9,7 @@ import (
 
 	"valkey/internal/golden"
 	"valkey/protocol/archival"
+	"valkey/protocol/shardlist"
 	"valkey/protocol/syncset"
 )
 
@@ -71,7 +72,11 @@ func TestGoldenRecords(t *testing.T) {
 	golden.Check(t, "members/record", 1, Encode(members))
 	archives := &Archives{Ref: task.Ref, Places: archival.Places{1, 0xfedcba9876543210}}
 	golden.Check(t, "archives/record", 1, Encode(archives))
-	sampled := map[kind]bool{task.kind(): true, members.kind(): true, archives.kind(): true}
+	ports := &Ports{Ref: task.Ref, List: &shardlist.Ports{
+		Version: 2, Shards: []shardlist.Named{{}, {ID: goldenShard.ID, Name: "m=1"}}, Former: []string{"gone"},
+	}}
+	golden.Check(t, "ports/record", 1, Encode(ports))
+	sampled := map[kind]bool{task.kind(): true, members.kind(): true, archives.kind(): true, ports.kind(): true}
 	for level, records := range goldenRecords() {
 		for name, r := range records {
 			sampled[r.kind()] = true

@@ -15,6 +15,7 @@ import (
 
 func TestFrontRefusesBadOptions(t *testing.T) {
 	const valid = "--sentinels a:1 --name m --port 1 "
+	const cluster = valid + "--cluster --keep-sessions "
 	for args, want := range map[string]string{
 		"--name m --port 1":                "are required",
 		"--sentinels a:1 --name m":         "are required",
@@ -32,6 +33,10 @@ func TestFrontRefusesBadOptions(t *testing.T) {
 		valid + "--sentinels a:1,,b":       `"" is no host:port`,
 		valid + "--sentinels a:x":          `"a:x" is no host:port`,
 		valid + "--sentinel-user u":        "needs a password",
+		valid + "--cluster":                "--cluster needs --keep-sessions",
+		valid + "--announce-host h":        "needs --cluster",
+		cluster + "--unixsocket s":         "takes no --unixsocket",
+		cluster + "--announce-host h:1":    `"h:1" is no host name`,
 		valid + "--cacert ca.crt":          "need --tls",
 		valid + "--tls --cacert ca.crt":    "ca.crt",
 	} {
