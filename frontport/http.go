@@ -57,11 +57,11 @@ func (s *service) addRoutes(w *web.Server) {
 	})
 }
 
-// contact is that of the port which reaches the fewest sentinels.
+// contact is that of the port which reaches the fewest sentinels. A new port counts once it has had an answer.
 func (s *service) contact() *discovery.Contact {
 	least := s.ports()[0].follower.contact.Load()
 	for _, f := range s.ports() {
-		if c := f.follower.contact.Load(); c.Reached < least.Reached {
+		if c := f.follower.contact.Load(); c.Reached < least.Reached && f.follower.routedName.Load() != nil {
 			least = c
 		}
 	}
