@@ -13,6 +13,7 @@
 //
 // # Terms
 //
+//   - port: all that serves one primary. A front port has one, or with Options.Cluster one for each shard.
 //   - route: the primary's address, or the reason why none is known. The follower replaces it when either changes.
 //   - seed: an address in --sentinels. Package discovery adds the rest of the group, and says whom to believe.
 //   - relay: an event loop that copies bytes between pairs of sockets without parsing them.
