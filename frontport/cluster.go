@@ -23,7 +23,7 @@ type ClusterOptions struct {
 	Host string
 	// Ranges has one element for each listener.
 	Ranges []PortRange
-	// FitLoops, unless nil, is told how many event loops there are, whenever that grows.
+	// FitLoops, unless nil, is told how many event loops may be busy at once, whenever ports are added.
 	FitLoops func(loops int)
 }
 
@@ -108,13 +108,14 @@ func (c *cluster) follow(list *shardlist.Ports, fleet checkin.Fleet) {
 
 // run keeps the ports in line with the list until ctx ends.
 func (c *cluster) run(ctx context.Context) {
-	ticks := time.NewTicker(reviewPortsEvery)
+	ticks := time.NewTimer(untilBeat(reviewPortsEvery))
 	defer ticks.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-ticks.C:
+			ticks.Reset(untilBeat(reviewPortsEvery))
 		case <-c.changed:
 		}
 		c.review()
@@ -216,7 +217,7 @@ func (c *cluster) logOpening(p *place, list *shardlist.Ports, distance int, err 
 func (c *cluster) fitTo(ports int) {
 	o := &c.service.options
 	if c.options.FitLoops != nil {
-		c.options.FitLoops(ports * o.Threads)
+		c.options.FitLoops(min(ports, busyPortsMax) * o.Threads)
 	}
 	share := max(1, (fileLimit()-reservedFiles)/ports-filesPerPort*o.Threads)
 	if share < int(c.maxClients.Load()) {
@@ -276,7 +277,7 @@ func (c *cluster) describe(list *shardlist.Ports) *checkin.Cluster {
 	report := &checkin.Cluster{Version: list.Version}
 	for distance, shard := range list.Shards {
 		p := c.places[distance]
-		if hasShard(list, distance) && (!p.isOpen || c.phase != released && !p.port.reaches(shard.Name)) {
+		if hasShard(list, distance) && (!p.isOpen || c.phase != released && !p.port.reaches(shard)) {
 			report.Unserved = append(report.Unserved, uint16(distance))
 		}
 	}

@@ -81,18 +81,20 @@ func (f *follower) remember() {
 
 // checkIn reports to s, which answers when something has changed, or after its hold.
 func (f *follower) checkIn(s *source) {
-	words := []string{"SENTINEL", "FRONT", s.asked, s.roster.Stamp}
+	words := []string{"SENTINEL", "FRONT", s.asked.Name, s.roster.Stamp}
 	if lost, isBelieved := f.tracker.LostFrom(s.Address); isBelieved {
 		report := f.port.describe()
 		report.LostSentinels = lost
 		words = append(words, report.String())
 	}
 	s.asking, s.askedAt = true, time.Now()
+	s.isCheckingIn = true
 	f.links.Send(s.number, askStamp, [][]string{words})
 }
 
 // checkedIn handles the answer to a check-in. After an error, the next tick asks again.
 func (f *follower) checkedIn(s *source, stamp string) {
+	s.isCheckingIn = false
 	switch s.asking = false; {
 	case stamp == s.roster.Stamp && !f.awaitsShards(s):
 		f.tracker.Confirm(s.Address, f.port.now())

@@ -67,12 +67,8 @@ type source struct {
 	number uint64
 	// roster came with its last answer. It is empty for a stock or older sentinel.
 	roster checkin.Roster
-	named  naming
 	dialogue
 }
-
-// naming is the host:port that a sentinel has last given for the primary of a name.
-type naming struct{ name, primary string }
 
 // dialogue is the state of the connections to one sentinel.
 type dialogue struct {
@@ -81,14 +77,17 @@ type dialogue struct {
 	// up is set while the command connection is established.
 	up      bool
 	askedAt time.Time
-	// asked is the name of the primary that the last round was about.
-	asked string
+	// asked is the primary that the last round was about, and shardID the ID of its shard by the sentinel's record.
+	asked   shardlist.Named
+	shardID string
 	// shards is the sentinel's last list of a cluster's ports, or nil.
 	shards *shardlist.Ports
 	// shardsRefusal says why there is none, if the port needs one.
 	shardsRefusal string
 	// asking is set while a polling round or a check-in awaits its replies.
 	asking bool
+	// isCheckingIn is set if that is a check-in.
+	isCheckingIn bool
 	// isPolled is set if the sentinel takes no check-ins. It is asked only once on a connection, to spare its logs.
 	isPolled bool
 	// again requests another round, because a Pub/Sub event has arrived since the current one began.
@@ -134,13 +133,11 @@ type follower struct {
 	memory  memory
 	contact atomic.Pointer[discovery.Contact]
 
-	// shards is used only by the leader. shard is the name of the one behind a cluster's port, or "" while none is known.
-	// era is discovery.Answer.Era.
+	// shards is used only by the leader. shard is the one behind a cluster's port, or zero while none is known.
 	shards discovery.Shards
-	shard  string
-	era    uint32
-	// routedName becomes shard once the route leads there.
-	routedName atomic.Pointer[string]
+	shard  shardlist.Named
+	// routed becomes shard once the route leads there.
+	routed atomic.Pointer[shardlist.Named]
 
 	// logged is the group whose members the log has last named.
 	logged checkin.Fleet
@@ -179,15 +176,16 @@ func newFollower(ctx context.Context, p *port, moved func(old *route)) *follower
 // run follows the sentinels until ctx ends.
 func (f *follower) run(ctx context.Context) {
 	defer f.links.Close()
-	ticks := time.NewTicker(askPeriod)
+	ticks := time.NewTimer(untilBeat(askPeriod))
 	defer ticks.Stop()
 	for f.tend(); ; f.publish(ctx) {
 		f.publishHold()
-		f.publishName()
+		f.publishShard()
 		select {
 		case <-ctx.Done():
 			return
 		case <-ticks.C:
+			ticks.Reset(untilBeat(askPeriod))
 			f.tend()
 			f.remember()
 			f.publishContact()
@@ -267,7 +265,7 @@ func (f *follower) tend() {
 		if s.asking && time.Since(s.askedAt) > answerMax+s.roster.Hold()-checkin.HoldMin {
 			f.lose(s, "does not answer")
 		}
-		if s.asking && s.asked != f.nameAt(s) { // The check-in about the former shard may be held for seconds.
+		if s.isCheckingIn && s.asked != f.targetAt(s) { // A check-in about the former shard may be held for seconds.
 			f.hangUp(s)
 		}
 		if !s.dialled[link.Commands] {
@@ -339,16 +337,16 @@ func (f *follower) ask(s *source) {
 	s.askedAt = time.Now()
 	s.refusal = ""
 	s.offered = checkin.Roster{}
-	s.asked = f.nameAt(s)
+	s.asked = f.targetAt(s)
 	if f.isLeader() {
 		f.askForShards(s)
 	}
 	if !s.isPolled {
-		f.links.Send(s.number, askRoster, [][]string{{"SENTINEL", "FRONT", s.asked}})
+		f.links.Send(s.number, askRoster, [][]string{{"SENTINEL", "FRONT", s.asked.Name}})
 	}
-	address := [][]string{{"SENTINEL", "GET-MASTER-ADDR-BY-NAME", s.asked}}
+	address := [][]string{{"SENTINEL", "GET-MASTER-ADDR-BY-NAME", s.asked.Name}}
 	f.links.Send(s.number, askBefore, address)
-	f.links.Send(s.number, askEpoch, [][]string{{"SENTINEL", "MASTER", s.asked}})
+	f.links.Send(s.number, askEpoch, [][]string{{"SENTINEL", "MASTER", s.asked.Name}})
 	f.links.Send(s.number, askAfter, address)
 }
 
@@ -359,7 +357,7 @@ func (f *follower) take(e link.Event) {
 	case e.Role == link.PubSub && e.Kind == link.Down:
 		s.dialled[link.PubSub] = strings.Contains(e.Text, "subscription is refused")
 	case e.Role == link.PubSub:
-		if e.Kind == link.Up || strings.Contains(e.Text, f.nameAt(s)) {
+		if e.Kind == link.Up || strings.Contains(e.Text, f.targetAt(s).Name) {
 			s.again = true
 			f.ask(s)
 		}
@@ -422,6 +420,7 @@ func (f *follower) readRecord(s *source, items []string) {
 		return n
 	}
 	s.epoch = number("config-epoch")
+	s.shardID = text("shard-id")
 	if len(items) == 0 {
 		return
 	}
@@ -457,22 +456,22 @@ func (f *follower) setTimeouts(fleet core.Fleet) {
 // conclude ends a polling round, whose last query returned address. The sentinel's view is updated only if the first
 // query returned the same address.
 func (f *follower) conclude(s *source, address string) {
-	f.reviewShards()
 	switch s.asking = false; {
-	case s.asked != f.nameAt(s):
+	case s.asked != f.targetAt(s):
 		s.again = true
 	case s.refusal != "":
 		f.note(s, s.refusal)
 	case address == "":
 		f.note(s, "names no address")
+	case s.asked.ID != "" && s.shardID != s.asked.ID:
+		f.note(s, "watches another shard under the name "+s.asked.Name)
 	case address == s.before:
 		s.roster, s.isPolled = s.offered, s.offered.Stamp == ""
 		s.noteHold(address)
-		answer := discovery.Answer{Primary: address, Epoch: s.epoch, Era: f.era, Roster: s.roster}
+		answer := discovery.Answer{Primary: address, Epoch: s.epoch, Shard: s.shardID, Shards: s.shards, Roster: s.roster}
 		if f.tracker.Hear(s.Address, answer, f.port.now()) {
 			f.logAnswer(s.Address, address)
 		}
-		s.named = naming{name: s.asked, primary: address}
 		f.publishContact()
 		if !s.isPolled {
 			f.checkIn(s)

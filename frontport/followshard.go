@@ -2,10 +2,8 @@ package frontport
 
 import (
 	"cmp"
-	"slices"
 	"strings"
 
-	"valkey/frontport/core/discovery"
 	"valkey/protocol/shardlist"
 	"valkey/sentinel/link"
 )
@@ -15,12 +13,13 @@ import (
 
 func (f *follower) isLeader() bool { return f.port.cluster != nil && f.port.distance == 0 }
 
-// nameAt returns the name of the primary about which s is to be asked.
-func (f *follower) nameAt(s *source) string {
+// targetAt returns the primary about which s is to be asked. It has an ID only if it must be that shard.
+func (f *follower) targetAt(s *source) shardlist.Named {
+	target := f.shard
 	if f.isLeader() {
-		return cmp.Or(f.shards.FirstAt(s.shards), f.options.Name)
+		target = f.shards.FirstAt(s.shards, s.roster.Group)
 	}
-	return cmp.Or(f.shard, f.options.Name)
+	return cmp.Or(target, shardlist.Named{Name: f.options.Name})
 }
 
 func (f *follower) askForShards(s *source) {
@@ -51,19 +50,10 @@ func (f *follower) awaitsShards(s *source) bool {
 	return f.isLeader() && (s.shards == nil || s.shards.Version == 0 && s.shards.Cluster() != "")
 }
 
-// reviewShards is due before each route is published. It returns only once the ports of the first list are open, so that no client
-// is served before the servers can be told of them.
+// reviewShards is due before each route is published. It returns only once the ports of the first list are open, so
+// that no client is served before the servers can be told of them.
 func (f *follower) reviewShards() {
-	if !f.isLeader() {
-		return
-	}
-	var offers []discovery.Offer
-	for _, s := range f.sources {
-		if s.shards != nil {
-			offers = append(offers, discovery.Offer{From: s.Address, List: s.shards})
-		}
-	}
-	if f.shards.Review(&f.tracker, offers) {
+	if f.isLeader() && f.shards.Review(&f.tracker) {
 		f.port.cluster.follow(f.shards.List(), f.tracker.Fleet())
 		f.followShard()
 	}
@@ -74,29 +64,26 @@ func (f *follower) followShard() {
 	if f.port.cluster == nil || f.port.cluster.list.Load() == nil {
 		return
 	}
-	name := f.port.cluster.list.Load().Behind(f.port.distance).Name
-	if name != f.shard && f.shard != "" {
-		f.era++
-		f.log.Info().Str("name", name).Msg("This port leads to another shard from now on")
+	shard := f.port.cluster.list.Load().Behind(f.port.distance)
+	if shard.ID != f.shard.ID && f.shard.ID != "" {
+		f.log.Info().Str("name", shard.Name).Msg("This port leads to another shard from now on")
 	}
-	f.shard = name
+	f.shard = shard
+	f.tracker.Want(shard.ID, f.port.now())
 }
 
-// publishName is due after the route has been published.
-func (f *follower) publishName() {
-	if name := f.routedName.Load(); f.shard == "" || name != nil && *name == f.shard {
-		return
-	}
-	routed := naming{name: f.shard, primary: f.route.Load().primary}
-	if slices.ContainsFunc(f.sources, func(s *source) bool { return s.named == routed }) {
-		f.routedName.Store(new(f.shard))
+// publishShard is due after the route has been published.
+func (f *follower) publishShard() {
+	routed := f.routed.Load()
+	if f.shard != (shardlist.Named{}) && f.tracker.HasWanted() && (routed == nil || *routed != f.shard) {
+		f.routed.Store(new(f.shard))
 	}
 }
 
 // name returns that of the primary which the route leads to. Any goroutine may call it.
 func (f *follower) name() string {
-	if name := f.routedName.Load(); name != nil {
-		return *name
+	if routed := f.routed.Load(); routed != nil {
+		return routed.Name
 	}
 	if c := f.port.cluster; c != nil && c.list.Load() != nil {
 		return c.list.Load().Behind(f.port.distance).Name

@@ -14,6 +14,7 @@ import (
 	"valkey/frontend/resp"
 	"valkey/frontend/web"
 	"valkey/frontport/core"
+	"valkey/protocol/shardlist"
 )
 
 // Options are a front port's settings.
@@ -192,11 +193,11 @@ func (f *port) maxClients() int64 {
 	return int64(f.options.MaxClients)
 }
 
-// reaches reports whether the port leads to the primary of that name, which has answered its last probe.
-func (f *port) reaches(name string) bool {
-	routed := f.follower.routedName.Load()
+// reaches reports whether the port leads to the primary of a shard, and that has answered its last probe.
+func (f *port) reaches(shard shardlist.Named) bool {
+	routed := f.follower.routed.Load()
 	_, isReached := f.prober.reachedServers()[f.follower.route.Load().primary]
-	return routed != nil && *routed == name && isReached
+	return routed != nil && *routed == shard && isReached
 }
 
 func (f *port) wakeLoops() {

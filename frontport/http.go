@@ -61,7 +61,7 @@ func (s *service) addRoutes(w *web.Server) {
 func (s *service) contact() *discovery.Contact {
 	least := s.ports()[0].follower.contact.Load()
 	for _, f := range s.ports() {
-		if c := f.follower.contact.Load(); c.Reached < least.Reached && f.follower.routedName.Load() != nil {
+		if c := f.follower.contact.Load(); c.Reached < least.Reached && f.follower.routed.Load() != nil {
 			least = c
 		}
 	}

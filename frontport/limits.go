@@ -54,6 +54,13 @@ const (
 	// filesPerPort is how many descriptors a shard's port is given for each thread, besides its clients': for listeners,
 	// pollers, links and the connections to the sentinels.
 	filesPerPort = 24
+	// busyPortsMax is for how many ports the Go runtime gets processors beyond the machine's. Each costs memory.
+	busyPortsMax = 8
+
+	// A loop is parked while it has fewer than quietTurnsMax turns in a second. The pings of a few links take fewer.
+	quietTurnsMax = 64
+	// parkedBeat is the grid on which the long timeouts of parked loops end.
+	parkedBeat = 25 * time.Millisecond
 )
 
 // Limits of the event loops for kept sessions.

@@ -86,10 +86,11 @@ func (l *loop) post(ctx context.Context, job func()) (posted bool) {
 
 // run serves until ctx ends and wake is called.
 func (l *loop) run(ctx context.Context) {
-	var waiter sockets.Waiter
+	waiter := loopWaiter{epoll: l.epoll, mayPark: l.dispatcher.port.cluster != nil}
+	defer waiter.unpark()
 	var events [eventsMax]unix.EpollEvent
 	for {
-		ready := events[:waiter.Wait(l.epoll, events[:], l.patience())]
+		ready := events[:waiter.wait(events[:], l.patience())]
 		l.pool.Now = time.Since(l.started)
 		l.followRoute() // Check for a new primary first, so that nothing more is sent to the old one.
 		l.serveRereads()

@@ -27,6 +27,10 @@ const memberSilenceMax = 3 * time.Second
 // crowdedAbove is the number of front ports from which a sentinel is crowded, until half of them are left.
 const crowdedAbove = 300
 
+// crowdedAboveShards is the number of shards from which a cluster counts as crowded, since a single front port then
+// checks in and probes for each of them.
+const crowdedAboveShards = 16
+
 // stampedFields are the fields of SENTINEL PRIMARY that a front port reads, or that change the answer to FRONT-SHARDS.
 var stampedFields = []string{
 	"config-epoch", "named-servers", "min-sync-replicas", "down-after-milliseconds", "recover-within-milliseconds",
@@ -134,10 +138,10 @@ func (f *frontDesks) refresh(d *frontDesk) {
 	if d.roster.HasNotice() && !hadNotice {
 		d.unheld = maps.Clone(d.guests)
 	}
-	d.roster.IsCrowded = f.isCrowded
+	d.shardPorts = s.shardPorts.of(d.name)
+	d.roster.IsCrowded = f.isCrowded || d.shardPorts != nil && len(d.shardPorts.Shards) > crowdedAboveShards
 	scene := frontports.Scene{Primary: dialable(d.primary), Servers: d.roster.Servers}
 	f.addMove(d, &scene)
-	d.shardPorts = s.shardPorts.of(d.name)
 	d.roster.Stamp = f.stamp(d)
 	for _, m := range s.members {
 		if d.roster.Has(m.ID) && m.Silent <= memberSilenceMax {

@@ -14,39 +14,38 @@ type Shards struct {
 	group string
 }
 
-// Offer is a list that a sentinel has sent.
-type Offer struct {
-	From Address
-	List *shardlist.Ports
-}
-
 // List returns the list in force, or nil.
 func (s *Shards) List() *shardlist.Ports { return s.list }
 
-// Review takes the best of the offers that t believes, and reports whether the list in force has changed. A list never
-// goes back to a lower version, unless a current sentinel shows that its cluster or the group has been replaced.
-func (s *Shards) Review(t *Tracker, offers []Offer) (hasChanged bool) {
-	offers = slices.DeleteFunc(slices.Clone(offers), func(o Offer) bool { return !t.group.believes(t.source(o.From)) })
-	if len(offers) == 0 || t.primary == "" {
-		return false
-	}
-	rank := func(o Offer) int {
-		n := min(len(o.List.Cluster()), 1)
-		if t.source(o.From).roster.IsCurrent {
-			n += 2
-		}
-		return n
-	}
-	best := slices.MaxFunc(offers, func(a, b Offer) int {
-		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a.List.Version, b.List.Version))
+// Review takes the best list among the answers that t believes, and reports whether the list in force has changed. A
+// list never goes back to a lower version, unless a current sentinel shows that its cluster or the group has been
+// replaced.
+func (s *Shards) Review(t *Tracker) (hasChanged bool) {
+	offering := slices.DeleteFunc(slices.Clone(t.sources), func(o *source) bool {
+		return o.shards == nil || !o.answers() || !t.group.believes(o)
 	})
-	roster := &t.source(best.From).roster
-	isOfOtherGroup := roster.Group != s.group && best.List.Version > 0
-	if !s.isOutdatedBy(best.List) && !(roster.IsCurrent && (isOfOtherGroup || best.List.Cluster() != s.list.Cluster())) {
+	if len(offering) == 0 || t.primary == "" {
 		return false
 	}
-	s.list, s.group = best.List, roster.Group
+	best := slices.MaxFunc(offering, func(a, b *source) int {
+		return cmp.Or(cmp.Compare(a.standing(), b.standing()), cmp.Compare(a.shards.Version, b.shards.Version))
+	})
+	if !s.isOutdatedBy(best.shards) && !s.isReplacedAt(best) {
+		return false
+	}
+	s.list, s.group = best.shards, best.roster.Group
 	return true
+}
+
+// standing ranks a source's list. A current sentinel knows best, and then one that has seen the fleet's adoption.
+func (s *source) standing() (rank int) {
+	if s.roster.IsCurrent {
+		rank += 2
+	}
+	if s.shards.Cluster() != "" {
+		rank++
+	}
+	return rank
 }
 
 // isOutdatedBy reports whether next follows the list in force, as a later version or as that of an adopted fleet.
@@ -60,15 +59,21 @@ func (s *Shards) isOutdatedBy(next *shardlist.Ports) bool {
 	return s.list.Cluster() == ""
 }
 
-// FirstAt returns the name of the shard behind the first port, as it is to be asked of a sentinel that has offered a
-// list, or nil. A sentinel that watches another cluster is asked about that, since the tracker may yet follow it. The
-// name is "" if neither has a list.
-func (s *Shards) FirstAt(offered *shardlist.Ports) string {
+func (s *Shards) isReplacedAt(o *source) bool {
+	isOfOtherGroup := o.roster.Group != s.group && o.shards.Version > 0
+	return o.roster.IsCurrent && (isOfOtherGroup || o.shards.Cluster() != s.list.Cluster())
+}
+
+// FirstAt returns the shard behind the first port, as it is to be asked of a sentinel that has offered a list, or nil.
+// A list counts only together with an answer. So a sentinel is asked about the shard of its own list, which it is sure
+// to watch, unless that list is known to be outdated. group is that of the sentinel's last roster. The result is zero
+// if there is no list at all.
+func (s *Shards) FirstAt(offered *shardlist.Ports, group string) shardlist.Named {
 	switch {
-	case offered != nil && (s.list == nil || offered.Cluster() != s.list.Cluster()):
-		return offered.Behind(0).Name
-	case s.list != nil:
-		return s.list.Behind(0).Name
+	case offered == nil && s.list == nil:
+		return shardlist.Named{}
+	case offered == nil, !s.isOutdatedBy(offered) && offered.Cluster() == s.list.Cluster() && group == s.group:
+		return s.list.Behind(0)
 	}
-	return ""
+	return offered.Behind(0)
 }

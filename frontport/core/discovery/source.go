@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"valkey/protocol/checkin"
+	"valkey/protocol/shardlist"
 )
 
 // source is an address at which a sentinel is asked.
@@ -15,6 +16,8 @@ type source struct {
 	// roster came with view, at toldAt. It is empty for a stock or older sentinel.
 	roster checkin.Roster
 	toldAt time.Duration
+	// shards came with view too, or is nil.
+	shards *shardlist.Ports
 	// answersSince is when the current row of answers began.
 	answersSince time.Duration
 	// hasFailed is set once an attempt to ask here has failed.

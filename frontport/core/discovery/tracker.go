@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"valkey/protocol/checkin"
+	"valkey/protocol/shardlist"
 )
 
 // Tracker follows one fleet. Its shell asks the sentinels at Addresses, reports each outcome with Hear, Confirm or
@@ -15,6 +16,8 @@ type Tracker struct {
 	group   group
 	sources []*source
 	primary string
+	// wanted is the argument of Want, and chosenFor what that was when the views last yielded primary.
+	wanted, chosenFor string
 	// reachedAt is when a sentinel was last in reach, or the start.
 	reachedAt time.Duration
 
@@ -35,8 +38,10 @@ type Answer struct {
 	// Primary is a host:port, and Epoch its config epoch.
 	Primary string
 	Epoch   uint64
-	// Era counts how often another shard has taken the port. Epochs can be compared only within an era.
-	Era uint32
+	// Shard is the ID of the shard that the primary leads, or "".
+	Shard string
+	// Shards is the sentinel's list of a cluster's ports, if it was asked for that and has one.
+	Shards *shardlist.Ports
 	// Roster is empty for a stock or older sentinel.
 	Roster checkin.Roster
 }
@@ -80,8 +85,9 @@ func (t *Tracker) Hear(at Address, a Answer, now time.Duration) (isNews bool) {
 	if isNews = !s.answers(); isNews {
 		s.answersSince = now
 	}
-	s.view = view{primary: a.Primary, era: a.Era, epoch: a.Epoch, heardAt: now}
+	s.view = view{primary: a.Primary, epoch: a.Epoch, shard: a.Shard, heardAt: now}
 	s.roster, s.toldAt = a.Roster, now
+	s.shards = a.Shards
 	t.review(now)
 	return isNews
 }
@@ -106,6 +112,18 @@ func (t *Tracker) Tick(now time.Duration) {
 
 // Primary returns the host:port to forward to, or "" until a sentinel that is believed has named one.
 func (t *Tracker) Primary() string { return t.primary }
+
+// Want makes only the answers about the shard with that ID count, or all if it is "". A name is not enough, since a
+// sentinel that has missed a shard's removal may still watch it under the name of another, with a higher epoch.
+func (t *Tracker) Want(shard string, now time.Duration) {
+	if shard != t.wanted {
+		t.wanted = shard
+		t.review(now)
+	}
+}
+
+// HasWanted reports whether Primary is that of the wanted shard. Until a sentinel has named that, it is the former one.
+func (t *Tracker) HasWanted() bool { return t.primary != "" && t.chosenFor == t.wanted }
 
 // Troubles says why each sentinel names no primary.
 func (t *Tracker) Troubles() string {
@@ -194,8 +212,12 @@ func (t *Tracker) review(now time.Duration) {
 	t.group.review(t.sources, now)
 	// A member that is cut off may name a deposed primary, so its answer waits for the others.
 	canChoose := t.group.isPastStart || t.group.newestMember(t.sources) != nil
-	if primary := choose(t.group.views(t.sources), t.primary, now); primary != "" && canChoose {
+	views := slices.DeleteFunc(t.group.views(t.sources), func(v view) bool {
+		return t.wanted != "" && v.primary != "" && v.shard != t.wanted
+	})
+	if primary := choose(views, t.primary, now); primary != "" && canChoose {
 		t.primary, t.learned = primary, nil
+		t.chosenFor = t.wanted
 	}
 	if t.reached() > 0 {
 		t.reachedAt = now

@@ -10,8 +10,9 @@ type view struct {
 	// primary is the primary's host:port, or "" until the sentinel has named one.
 	primary string
 	// epoch is the config epoch that the sentinel reported with primary.
-	epoch   uint64
-	era     uint32
+	epoch uint64
+	// shard is Answer.Shard.
+	shard   string
 	heardAt time.Duration
 	// trouble is why the last poll of the sentinel failed, or "" if it succeeded.
 	trouble string
@@ -33,7 +34,6 @@ func choose(views []view, current string, now time.Duration) string {
 	}
 	type candidate struct {
 		primary string
-		era     uint32
 		epoch   uint64
 	}
 	best, votes := candidate{}, map[candidate]int{}
@@ -42,10 +42,10 @@ func choose(views []view, current string, now time.Duration) string {
 		if v.primary == "" || forgotten {
 			continue
 		}
-		c := candidate{v.primary, v.era, v.epoch}
+		c := candidate{v.primary, v.epoch}
 		votes[c]++
-		order := cmp.Or(cmp.Compare(c.era, best.era), cmp.Compare(c.epoch, best.epoch), cmp.Compare(votes[c], votes[best]))
-		if order > 0 || order == 0 && c.primary == current {
+		if order := cmp.Or(cmp.Compare(c.epoch, best.epoch), cmp.Compare(votes[c], votes[best])); order > 0 ||
+			order == 0 && c.primary == current {
 			best = c
 		}
 	}
