@@ -127,8 +127,17 @@ func (p *shardPorts) updated(cluster string, list *shardlist.Ports) *shardlist.P
 		for _, shard := range watched {
 			owned.Join(p.s.monitor.SlotsOf(shard.Name))
 		}
-		return owned.Len() == slot.Count
+		isUnrecorded := func(s shardlist.Named) bool { return !slices.Contains(watched, s) && p.mayWatch(s) }
+		return owned.Len() == slot.Count && !slices.ContainsFunc(list.Shards, isUnrecorded)
 	})
+}
+
+// mayWatch reports whether this sentinel may still watch a shard. A new log gets the shards one by one, and one without
+// slots must not lose its port meanwhile.
+func (p *shardPorts) mayWatch(shard shardlist.Named) bool {
+	_, isWatched := p.s.monitor.Address(shard.Name)
+	seen, isKnown := p.s.monitor.ShardOf(shard.Name)
+	return isWatched && shard.ID != "" && (!isKnown || seen.ID == shard.ID)
 }
 
 // propose needs no outcome: review or the front port's next question repeats a proposal that has failed.
