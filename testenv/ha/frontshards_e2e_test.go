@@ -223,3 +223,37 @@ func TestShardsKeepTheirPortsIfTheSentinelsLoseTheirLog(t *testing.T) {
 	})
 	startClusterFront(t, op.Fleet, reservePorts(t)).leadsTo(one, one, three)
 }
+
+func TestParentOfAnOlderReleaseKeepsTheShardsPorts(t *testing.T) {
+	t.Parallel()
+	release, err := filepath.Abs(releaseWithoutPairs(t))
+	noError(t, err)
+	c := ha.StartStrictCluster(t, ha.Options{}, 2)
+	first := reservePorts(t)
+	s := &clusterFront{service: newService(t, c.Shards[0], strconv.Itoa(first), "--keep-sessions"), first: first}
+	s.install(filepath.Join(release, "valkey-sentinel"))
+	s.start()
+	s.install(testenv.Ours.Tool(t, "valkey-sentinel"))
+	s.reload("", "--cluster")
+	says(t, s.at(1), "PONG", "PING")
+	loads := s.startLoads()
+	for range 3 {
+		s.reload("", "--cluster")
+		wantReply(t, s.at(1), "PONG", "PING")
+		loads.awaitRound(t)
+	}
+	loads.verifyReplies(t)
+}
+
+func TestOlderServersAreReportedForBypassingTheFrontPort(t *testing.T) {
+	t.Parallel()
+	release, err := filepath.Abs(releaseWithoutPairs(t))
+	noError(t, err)
+	c := ha.StartStrictCluster(t, ha.Options{Servers: release}, 2)
+	s := startClusterFront(t, c.Shards[0], reservePorts(t))
+	loads := s.startLoads()
+	loads.awaitRound(t)
+	says(t, s.at(1), "PONG", "PING")
+	says(t, c.Shards[0].Sentinels[0], "[front-bypassed]", "SENTINEL", "CKQUORUM", ha.Name)
+	loads.verifyReplies(t)
+}
