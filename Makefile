@@ -23,6 +23,7 @@ PART      ?=
 SEEDS     ?= 200
 SEED      ?= 1
 FAULTS    ?=
+CLUSTERS  ?=
 MINUTES   ?= 5
 MODE      ?=
 FROM      ?=
@@ -217,7 +218,7 @@ SIMULATIONS := sim-fleets sim-operated sim-kept sim-pair sim-front sim-raft sim-
 fleets = $(SIMULATE) ./testenv/sim -run TestSeeds -v -seeds $$((($(SEEDS) + $(1) - 1) / $(1))) -seed $(SEED) -faults '$(FAULTS)'
 
 .PHONY: sim $(SIMULATIONS)
-sim: ## sentinels, front ports and clusters in virtual time: SEEDS of each from SEED on, fewer with an operator, kept sessions or a pair (FAULTS=a,b: mostly these)
+sim: ## sentinels, front ports and clusters in virtual time: SEEDS of each from SEED on, fewer with an operator, kept sessions or a pair (FAULTS=a,b: mostly these; CLUSTERS=1: front ports with --cluster in every seed)
 	@# Each simulation uses one core.
 	@$(MAKE) --no-print-directory --keep-going --output-sync -j $$(nproc) $(SIMULATIONS)
 sim-fleets:
@@ -229,7 +230,7 @@ sim-kept:
 sim-pair:
 	$(call fleets,8) -pair
 sim-front:
-	$(SIMULATE) ./testenv/frontsim -run TestSeeds -v -seeds $(SEEDS) -seed $(SEED)
+	$(SIMULATE) ./testenv/frontsim -run TestSeeds -v -seeds $(SEEDS) -seed $(SEED) $(if $(CLUSTERS),-clusters $(CLUSTERS))
 sim-raft:
 	$(SIMULATE) ./quorum -run TestSim -seeds $(SEEDS) -seed $(SEED)
 sim-cluster:

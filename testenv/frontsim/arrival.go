@@ -42,6 +42,7 @@ func (c *session) takeGreeting() {
 	lines := bytes.Split(c.input, []byte("\r\n"))
 	c.word, c.input = string(lines[6]), nil
 	c.terms, _ = keep.ParseTerms(lines[8])
+	c.server.w.judgeEntrance(c)
 	if c.terms.Recovery != nil {
 		c.closeEarlier()
 	}
@@ -69,11 +70,12 @@ func (c *session) closeEarlier() {
 func (c *session) recover(question *keep.Recovery) {
 	s, key := c.server, receipts.Key(question.Token)
 	s.publishReceipts()
-	found, isProven := s.fleet.table.Find(key, question, s.fleet.offset)
+	found, isProven := s.shard.table.Find(key, question, s.shard.offset)
 	switch {
 	case isProven:
 		c.found = found
 	case !question.Idle:
+		c.client.isDisplaced = c.client.shard != s.shard
 		c.refuse(keep.ErrUnproven)
 		return
 	}
@@ -95,8 +97,9 @@ func (c *session) protect(isSubscribed bool) {
 	binary.BigEndian.PutUint64(c.key[:], s.w.Rand.Uint64())
 	s.byKey[c.key] = c
 	c.client.isHandedOver = false
+	c.client.shard = s.shard
 	c.isLive, c.state = true, plainState
-	c.log = receipts.NewSessionLog(c.key, s.fleet.offset)
+	c.log = receipts.NewSessionLog(c.key, s.shard.offset)
 	if isSubscribed {
 		c.subscribe()
 	}
@@ -107,7 +110,7 @@ func (c *session) protect(isSubscribed bool) {
 
 // forget drops the receipts of a session whose front port will not ask for them.
 func (s *server) forget(token keep.RecoveryToken) {
-	if key := receipts.Key(token); s.hasLease() && s.fleet.table.Has(key) {
+	if key := receipts.Key(token); s.hasLease() && s.shard.table.Has(key) {
 		s.message.Forget(key)
 	}
 }

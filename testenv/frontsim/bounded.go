@@ -23,7 +23,7 @@ const (
 func (s *shape) healthyLinks() int { return entries * s.serverLoops }
 
 // judgeDial is called when a front port sends the first SYN of a connection to a server.
-func (w *world) judgeDial(r *portProcess, link *socket) {
+func (w *world) judgeDial(r *servicePort, link *socket) {
 	s := &r.standing
 	s.links = slices.DeleteFunc(append(s.links, link), func(k *socket) bool { return k.isClosed })
 	if len(s.links) > linksMax*w.shape.healthyLinks() {
@@ -44,7 +44,7 @@ func (w *world) judgeDial(r *portProcess, link *socket) {
 
 // judgeCost compares a front port that has been left in peace with a new one. Pings and packets follow from the number
 // of links and the size of their segments.
-func (w *world) judgeCost(r *portProcess) {
+func (w *world) judgeCost(r *servicePort) {
 	s := &r.standing
 	if s.calmFor() < recoveryMax {
 		return

@@ -12,6 +12,8 @@ type client struct {
 	machine *machine
 	ports   []*frontPort
 	turn    int
+	// distance says which port of a cluster it uses. It stays there, whichever shard is behind that.
+	distance int
 	// timeout is how long it waits for a reply or a message, or 0 for ever.
 	timeout time.Duration
 	// pauseMax is the longest time between a reply and the next request.
@@ -49,10 +51,10 @@ const (
 )
 
 // newClient draws a client. One that has a front port on its machine mostly uses only that.
-func (w *world) newClient(k kind, m *machine, ports []*frontPort) {
+func (w *world) newClient(k kind, m *machine, ports []*frontPort, distance int) {
 	c := &client{
 		w: w, number: len(w.clients), kind: k, machine: m, ports: ports, pauseMax: w.Between(time.Second/5, 2*time.Second),
-		leavesWithReset: w.Chance(4), usesLoopback: !w.Chance(4),
+		leavesWithReset: w.Chance(4), usesLoopback: !w.Chance(4), distance: distance,
 	}
 	if !w.Chance(3) {
 		c.timeout = w.Between(time.Second/4, pick(w, []time.Duration{time.Second, 3 * time.Second, 6 * time.Second}))

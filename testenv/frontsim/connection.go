@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"math"
+	"net/netip"
 	"time"
 
 	"valkey/frontport/core"
@@ -23,9 +24,9 @@ type connection struct {
 	waitsSince time.Duration
 	hasTimer   bool
 
-	// process has accepted the connection, as the socket far. Both are nil until then.
-	process *portProcess
-	far     *socket
+	// via has accepted the connection, as the socket far. Both are nil until then.
+	via *servicePort
+	far *socket
 	// delayedAt is when its own packets were last seen to be held up.
 	delayedAt time.Duration
 	// servedAt is when the client has last had a reply, and severedAt when its session last had to give way, or 0.
@@ -34,6 +35,10 @@ type connection struct {
 	isHandedOver bool
 	// wasDismissed is set once a server has refused or ended the session for a reason of its own.
 	wasDismissed bool
+	// shard is the one that has last accepted the session, or nil. isDisplaced is set once another has refused it,
+	// because it cannot know which requests have run.
+	shard       *shard
+	isDisplaced bool
 	// wasEnded is set once the front port has ended its output, and words is its reason, if it has given one.
 	wasEnded bool
 	words    error
@@ -42,7 +47,7 @@ type connection struct {
 func newConnection(client *client, port *frontPort) *connection {
 	w := client.w
 	c := &connection{w: w, client: client, port: port}
-	c.socket = client.machine.connect(port.machine, frontPortNumber, fullSegmentBytes, c.connected)
+	c.socket = client.machine.connect(port.machine, portNumber(client.distance), fullSegmentBytes, c.connected)
 	c.socket.wake = c.read
 	w.connections[c.socket.address] = c
 	w.After(connectMax, func() {
@@ -57,8 +62,17 @@ func (c *connection) String() string {
 	return fmt.Sprintf("%s %d on %v", c.client.kind, c.client.number, c.client.machine)
 }
 
-func (c *connection) accepted(r *portProcess, far *socket) {
-	c.process, c.far = r, far
+// destination is the address that the client has connected to.
+func (c *connection) destination() netip.AddrPort {
+	host := c.port.machine.ip
+	if c.client.machine == c.port.machine && c.client.usesLoopback {
+		host = netip.IPv6Loopback()
+	}
+	return netip.AddrPortFrom(host, portNumber(c.client.distance))
+}
+
+func (c *connection) accepted(r *servicePort, far *socket) {
+	c.via, c.far = r, far
 	r.standing.clients = append(r.standing.clients, c)
 }
 
@@ -119,6 +133,7 @@ func (c *connection) expire() {
 	default:
 		c.w.count(timedOut)
 		c.w.noteDeparture(c)
+		c.w.judgeDelay(c)
 		c.socket.discardsOnClose = c.client.leavesWithReset
 		c.leave()
 	}
@@ -153,6 +168,7 @@ func (c *connection) take(line []byte) {
 
 func (c *connection) takeReply() {
 	w := c.w
+	w.judgeDelay(c)
 	c.pending = c.pending[1:]
 	c.servedAt, c.client.failures = w.Now, 0
 	c.isSubscribed = c.client.kind == subscriber

@@ -16,7 +16,7 @@ var (
 
 // dial is a connection to a server, from its SYN to the answer to its greeting.
 type dial struct {
-	process *portProcess
+	process *servicePort
 	socket  *socket
 	// done is called with the answer or an error.
 	done   func(answer string, err error)
@@ -24,9 +24,9 @@ type dial struct {
 }
 
 // dial connects to a server within connectMax, greets it, and waits up to answerMax for the answer.
-func (r *portProcess) dial(to *server, segmentBytes int, greeting string, connectMax, answerMax time.Duration) *dial {
+func (r *servicePort) dial(to *server, segmentBytes int, greeting string, connectMax, answerMax time.Duration) *dial {
 	d := &dial{process: r}
-	d.socket = r.port.machine.connect(to.machine, serverPortNumber, segmentBytes, func(err error) {
+	d.socket = r.port.machine.connect(to.machine, to.number, segmentBytes, func(err error) {
 		r.Do(func() { d.connected(err, greeting, answerMax) })
 	})
 	r.After(connectMax, func() {
@@ -34,6 +34,7 @@ func (r *portProcess) dial(to *server, segmentBytes int, greeting string, connec
 			d.fail(errTimedOut)
 		}
 	})
+	d.socket.dialer = r
 	r.own(d.socket)
 	r.w.judgeDial(r, d.socket)
 	return d

@@ -1,6 +1,9 @@
 package frontsim
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // fault picks a victim, and returns a function that strikes it for a given time. That may be called several times. It
 // does nothing if the moment does not suit.
@@ -13,10 +16,19 @@ var faults = []fault{
 	restartPort, stallPort, refuseCertificate, refuseCertificate, rebuildFleet, cloneMachine, replaceSentinel,
 }
 
+// clusterFaults has more of those that hit one shard, and of those that keep a list from a front port.
+var clusterFaults = slices.Concat(faults, []fault{
+	crashPrimary, crashPrimary, crashPrimary, switchOver, lagSentinel, lagSentinel, lagSentinel, lagSentinel, lagSentinel,
+})
+
 // suffer draws faults, which may overlap.
 func (w *world) suffer() {
+	kinds := faults
+	if w.shape.isCluster {
+		kinds = clusterFaults
+	}
 	for range 2 + w.Rand.IntN(5) {
-		strike, length := pick(w, faults)(w), w.drawLength()
+		strike, length := pick(w, kinds)(w), w.drawLength()
 		times := 1
 		if w.Chance(4) {
 			times, length = 3, min(length, w.Between(0, 8*time.Second))
@@ -30,6 +42,7 @@ func (w *world) suffer() {
 		}
 		w.run(w.Between(0, pick(w, []time.Duration{time.Second, length, length + 2*recoveryMax})))
 	}
+	w.hasSuffered = true
 }
 
 func (w *world) drawLength() time.Duration {
@@ -52,13 +65,30 @@ func (w *world) begin(length time.Duration, what string, end func()) {
 	})
 }
 
-// mayTrouble reports whether a fault of that length would be the only one in the fleet, and then books it.
-func (f *fleet) mayTrouble(length time.Duration) bool {
-	w := f.w
-	if f.isTornDown || w.Now < f.troubledUntil || f.successor != nil {
+// isFree reports whether a fault that begins now would be the only one in the shard.
+func (s *shard) isFree() bool {
+	return !s.isStopped && !s.isRemoved && s.w.Now >= s.troubledUntil && s.successor == nil
+}
+
+// mayTrouble reports whether the shard is free, and then books a fault of that length.
+func (s *shard) mayTrouble(length time.Duration) bool {
+	if !s.isFree() {
 		return false
 	}
-	f.troubledUntil = w.Now + max(length, w.shape.settings.Silence()+decisionMax) + time.Second
+	s.troubledUntil = s.w.troubleEnd(length)
+	return true
+}
+
+// mayTrouble is shard.mayTrouble for all shards and the sentinels at once.
+func (f *fleet) mayTrouble(length time.Duration) bool {
+	watched := f.watched()
+	if f.w.Now < f.troubledUntil || slices.ContainsFunc(watched, func(s *shard) bool { return !s.isFree() }) {
+		return false
+	}
+	f.troubledUntil = f.w.troubleEnd(length)
+	for _, s := range watched {
+		s.troubledUntil = f.troubledUntil
+	}
 	return true
 }
 
@@ -67,5 +97,13 @@ func (m *machine) mayTrouble(length time.Duration) bool {
 	return m.sentinel == nil || m.sentinel.fleet.isTornDown || m.sentinel.fleet.mayTrouble(length)
 }
 
-// primaryOf returns the machine that a front port depends on.
-func primaryOf(p *frontPort) *machine { return p.process.standing.fleet.primary.machine }
+// troubleEnd returns when a fault that begins now, and the failover that it may cause, are over.
+func (w *world) troubleEnd(length time.Duration) time.Duration {
+	return w.Now + max(length, w.shape.settings.Silence()+decisionMax) + time.Second
+}
+
+// shardOf returns one of the shards that a front port depends on.
+func shardOf(p *frontPort) *shard { return p.process.drawPort().standing.shard }
+
+// primaryOf returns one of the machines that a front port depends on.
+func primaryOf(p *frontPort) *machine { return shardOf(p).primary.machine }

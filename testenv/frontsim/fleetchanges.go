@@ -37,7 +37,7 @@ func cloneMachine(w *world) func(time.Duration) {
 		if len(w.fleets) == fleetsMax {
 			return
 		}
-		from, staging := original.process.standing.fleet, w.newFleet()
+		from, staging := original.process.first().standing.fleet, w.newFleet()
 		if w.Chance(2) {
 			w.Logf("%v has the ids of %v", staging, from)
 			staging.group = from.group
@@ -52,14 +52,14 @@ func cloneMachine(w *world) func(time.Duration) {
 		p := w.installPort(m, original.seeds)
 		p.learned, p.told = original.learned, original.told
 		p.start()
-		w.newClient(counter, m, []*frontPort{p})
+		w.newClient(counter, m, []*frontPort{p}, w.drawDistance())
 		w.shape.maxClients++
 	}
 }
 
 // replaceSentinel moves a sentinel to a new machine. The names and the options are not corrected.
 func replaceSentinel(w *world) func(time.Duration) {
-	f := pick(w, w.ports).process.standing.fleet
+	f := pick(w, w.ports).process.first().standing.fleet
 	i := w.Rand.IntN(fleetMachines)
 	return func(time.Duration) {
 		if !f.mayTrouble(0) {

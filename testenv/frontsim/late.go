@@ -31,7 +31,7 @@ func (s *standing) sees(at time.Duration) time.Duration {
 
 // judgeLateness is called when r runs.
 func (w *world) judgeLateness(r *request, on *server) {
-	c, s := r.connection, &r.connection.process.standing
+	c, s := r.connection, &r.connection.via.standing
 	leftAt := s.sees(c.far.hungUpAt)
 	// A packet that is on the wire cannot be called back.
 	if c.far.hungUpAt == 0 || r.reachedAt != 0 && r.reachedAt <= leftAt+turnTime+w.shape.latency {
@@ -50,14 +50,14 @@ func (w *world) judgeLateness(r *request, on *server) {
 	if i := slices.IndexFunc(s.outages, heldUp); i >= 0 {
 		o := s.outages[i]
 		w.fail(notLate, "%v runs request %d of %v, sent at %.3f. %v saw that client leave at %.3f, and the request "+
-			"arrived at %.3f, after the outage from %.3f to %.3f", on.machine, r.number, c, r.sentAt.Seconds(), c.process,
+			"arrived at %.3f, after the outage from %.3f to %.3f", on.machine, r.number, c, r.sentAt.Seconds(), c.via,
 			leftAt.Seconds(), r.reachedAt.Seconds(), o.from.Seconds(), o.to.Seconds())
 	}
 }
 
 // noteDeparture counts the premise of judgeLateness.
 func (w *world) noteDeparture(c *connection) {
-	if len(c.pending) > 0 && c.pending[0].reachedAt == 0 && c.process.standing.outages.holds() {
+	if len(c.pending) > 0 && c.pending[0].reachedAt == 0 && c.via.standing.outages.holds() {
 		w.count(leftInOutage)
 	}
 }
@@ -70,13 +70,13 @@ func (w *world) expectService(r *request) {
 	c := r.connection
 	w.After(serviceMax, func() {
 		hasArrived := c.far.hungUpAt != 0 && c.far.hungUpAt <= r.sentAt+2*w.shape.latency && c.far.received > 0
-		if !hasArrived || c.wasDismissed || c.process.standing.calmFor() < serviceMax+recoveryMax {
+		if !hasArrived || c.wasDismissed || c.via.standing.calmFor() < serviceMax+recoveryMax {
 			return
 		}
 		w.count(sentAndClosed)
 		if r.ranAt == 0 {
 			w.fail(notLate, "%v has sent request %d and closed on a healthy path, and %v has not served it", c, r.number,
-				c.process)
+				c.via)
 		}
 	})
 }

@@ -2,7 +2,6 @@ package frontsim
 
 import (
 	"errors"
-	"net/netip"
 	"slices"
 
 	"valkey/frontport/core"
@@ -18,7 +17,7 @@ type lobby struct {
 
 var errNoPrimary = errors.New("no primary has answered")
 
-func (r *portProcess) accept(s *socket) {
+func (r *servicePort) accept(s *socket) {
 	r.own(s)
 	c := r.w.connections[s.peer.address]
 	c.accepted(r, s)
@@ -33,21 +32,18 @@ func (r *portProcess) accept(s *socket) {
 	})
 }
 
-func (r *portProcess) admit(client *wire) {
-	m, from := r.port.machine, client.socket.peer
-	entry := core.Entry{Local: netip.AddrPortFrom(m.ip, frontPortNumber), IsRemote: true}
-	if from.machine == m && client.connection.client.usesLoopback {
-		entry = core.Entry{Local: netip.AddrPortFrom(netip.IPv6Loopback(), frontPortNumber)}
-	}
+func (r *servicePort) admit(client *wire) {
+	local := client.connection.destination()
+	entry := core.Entry{Local: local, IsRemote: !local.Addr().IsLoopback()}
 	waited := r.w.Now - client.acceptedAt
 	if !client.hasRetried {
 		waited = 0
 	}
 	client.socket.wake = client.wake
-	client.owner = r.pool.Admit(client, from.address, entry, waited)
+	client.owner = r.pool.Admit(client, client.socket.peer.address, entry, waited)
 }
 
-func (r *portProcess) inquire() {
+func (r *servicePort) inquire() {
 	if r.isInquiring || r.route == nil || len(r.waiting) == 0 {
 		return
 	}
@@ -66,14 +62,14 @@ func (r *portProcess) inquire() {
 	})
 }
 
-func (r *portProcess) inquireAgain() {
+func (r *servicePort) inquireAgain() {
 	r.isInquiring = false
 	r.turnAway(true)
 	r.inquire()
 }
 
 // turnAway ends the wait of those for whom it is over. A hang-up shows only after an attempt has failed.
-func (r *portProcess) turnAway(hasFailed bool) {
+func (r *servicePort) turnAway(hasFailed bool) {
 	r.waiting = slices.DeleteFunc(r.waiting, func(client *wire) bool {
 		client.hasRetried = client.hasRetried || hasFailed
 		isOver := r.w.Now-client.acceptedAt >= r.pool.Timeouts.Wait || hasFailed && client.HasHungUp()

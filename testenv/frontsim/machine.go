@@ -20,8 +20,8 @@ type machine struct {
 	// zone is what host names mean here.
 	zone *zone
 
+	servers []*server
 	// Each of these is nil if the machine has none.
-	server   *server
 	sentinel *sentinel
 	port     *frontPort
 }
@@ -29,7 +29,7 @@ type machine struct {
 // zone is a name server's table.
 type zone struct{ hosts map[string]*machine }
 
-// The TCP ports of the services.
+// The TCP ports of the services. Further shards have theirs below the first server's, and above the first front port's.
 const (
 	serverPortNumber   = 6379
 	frontPortNumber    = 6400
@@ -72,8 +72,8 @@ func (m *machine) latencyTo(other *machine) time.Duration {
 func (m *machine) die() {
 	m.isUp = false
 	m.boots++
-	if m.server != nil {
-		m.server.kill()
+	for _, s := range m.servers {
+		s.kill()
 	}
 	if m.port != nil {
 		m.port.kill()
@@ -82,8 +82,8 @@ func (m *machine) die() {
 
 func (m *machine) boot() {
 	m.isUp = true
-	if m.server != nil {
-		m.server.start()
+	for _, s := range m.servers {
+		s.start()
 	}
 	if m.port != nil {
 		m.port.start()

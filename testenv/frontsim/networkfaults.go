@@ -30,7 +30,7 @@ func cutPath(w *world) func(time.Duration) {
 	return func(length time.Duration) {
 		others := []*machine{primaryOf(p)}
 		if isWhole || others[0] == p.machine {
-			others = p.process.standing.fleet.machines()
+			others = p.process.first().standing.fleet.machines()
 		}
 		if p.machine.mayTrouble(length) {
 			w.cut(p.machine, others, length)
@@ -65,7 +65,7 @@ func isolateMachine(w *world) func(time.Duration) {
 func dropLargePackets(w *world) func(time.Duration) {
 	p := pick(w, w.ports)
 	return func(length time.Duration) {
-		m, others := p.machine, p.process.standing.fleet.machines()
+		m, others := p.machine, p.process.first().standing.fleet.machines()
 		change := func(by int) {
 			for _, other := range others {
 				if other != m {
@@ -79,13 +79,14 @@ func dropLargePackets(w *world) func(time.Duration) {
 	}
 }
 
-// breakFlows does something to the connections from a front port to the servers: to all, or to some.
+// breakFlows does something to the connections from one port of a front port to the servers: to all, or to some.
 func (w *world) breakFlows(what string, harm func(*socket)) func(time.Duration) {
 	p, odds := pick(w, w.ports), pick(w, []int{1, 1, 2})
 	return func(time.Duration) {
-		w.Logf("fault: a firewall %s flows of %v", what, p.process)
-		p.process.standing.disturb()
-		for _, s := range p.process.standing.links {
+		r := p.process.drawPort()
+		w.Logf("fault: a firewall %s flows of %v", what, r)
+		r.standing.disturb()
+		for _, s := range r.standing.links {
 			if s.peer != nil && w.Chance(odds) {
 				harm(s)
 			}
@@ -99,7 +100,7 @@ func forgetFlows(w *world) func(time.Duration) {
 
 func resetFlows(w *world) func(time.Duration) {
 	return w.breakFlows("resets", func(s *socket) {
-		s.machine.port.process.standing.severedAt = w.Now
+		s.dialer.standing.severedAt = w.Now
 		s.fail(errReset)
 		if w.Chance(2) {
 			s.peer.fail(errReset)

@@ -33,19 +33,19 @@ func (w *world) judgeService(c *connection) {
 	if c.far.repetitions > 0 || c.socket.repetitions > 0 || c.socket.isClosed || c.socket.isGone() {
 		c.delayedAt = w.Now // The client's own connection is at fault.
 	}
-	waited := min(w.Now-max(c.waitsSince, c.delayedAt), c.process.standing.hindered.freeFor(w.Now))
+	waited := min(w.Now-max(c.waitsSince, c.delayedAt), c.via.standing.hindered.freeFor(w.Now))
 	if waited > recoveryMax {
-		w.fail(once, "%v has waited for %v, in which %v has had a way to the primary", c, waited, c.process)
+		w.fail(once, "%v has waited for %v, in which %v has had a way to the primary", c, waited, c.via)
 	}
 }
 
 // judgeEnd is called when a front port ends a client's connection.
 func (w *world) judgeEnd(c *connection) {
-	s := &c.process.standing
+	s := &c.via.standing
 	switch {
-	case c.far.hungUpAt != 0, c.wasDismissed, c.hasSeenTwoCrashes():
+	case c.far.hungUpAt != 0, c.wasDismissed, c.isDisplaced, c.hasSeenTwoCrashes():
 	case s.troubled.freeFor(w.Now) > w.shape.wait():
-		w.fail(once, "%v closes %v in no more than a fault of the fleet: %v", c.process, c, c.words)
+		w.fail(once, "%v closes %v in no more than a fault of the fleet: %v", c.via, c, c.words)
 	default:
 		w.judgeRelease(c)
 	}
@@ -54,6 +54,6 @@ func (w *world) judgeEnd(c *connection) {
 // hasSeenTwoCrashes reports whether a request has been outstanding in two crashes, and so may be their cause. The front
 // port learns of a crash only when it is over.
 func (c *connection) hasSeenTwoCrashes() bool {
-	crashes := c.process.standing.fleet.crashes
+	crashes := c.via.standing.shard.crashes
 	return len(c.pending) > 0 && len(crashes) >= 2 && c.pending[0].sentAt < crashes[len(crashes)-2]+time.Second
 }

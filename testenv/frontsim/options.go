@@ -3,7 +3,7 @@ package frontsim
 // This file judges clause 6: the options choose the fleet at a start, and a running front port stays with it.
 
 // judgeChoice is called when r begins to forward its clients to a server of f.
-func (w *world) judgeChoice(r *portProcess, f *fleet) {
+func (w *world) judgeChoice(r *servicePort, f *fleet) {
 	s := &r.standing
 	switch {
 	case s.hasChosen && f == s.fleet:
@@ -20,6 +20,7 @@ func (w *world) judgeChoice(r *portProcess, f *fleet) {
 	}
 	w.Logf("%v serves %v", r, f)
 	s.hasChosen = true
+	s.chosenAt = w.Now
 	if f != s.fleet {
 		s.follow(f)
 	}
@@ -28,7 +29,7 @@ func (w *world) judgeChoice(r *portProcess, f *fleet) {
 
 // judgeSwitch allows what the reference does: other sentinels at --sentinels take the place of a group that is gone. A
 // front port cannot tell that from a group that an outage has taken out of its reach.
-func (w *world) judgeSwitch(r *portProcess, f *fleet) {
+func (w *world) judgeSwitch(r *servicePort, f *fleet) {
 	s := &r.standing
 	s.switchedAt = w.Now
 	switch {
@@ -41,7 +42,7 @@ func (w *world) judgeSwitch(r *portProcess, f *fleet) {
 }
 
 // judgeLoyalty counts the premise of judgeSwitch.
-func (w *world) judgeLoyalty(r *portProcess) {
+func (w *world) judgeLoyalty(r *servicePort) {
 	if option := r.port.optionsLeadTo(); r.standing.hasChosen && option != nil && option != r.standing.fleet {
 		w.count(stayed)
 	}

@@ -10,7 +10,7 @@ import (
 	"valkey/frontport/core/discovery"
 	"valkey/frontport/core/paths"
 	"valkey/protocol/checkin"
-	"valkey/testenv/virtual"
+	"valkey/protocol/mux"
 )
 
 // frontPort is a front port as it is installed: its options and files, which outlast its processes.
@@ -27,7 +27,7 @@ type frontPort struct {
 	// The servers refuse its certificate until refusedUntil. Until expiredUntil, the reason is that it has expired.
 	refusedUntil, expiredUntil time.Duration
 	// process is the latest, which may have ended.
-	process *portProcess
+	process *service
 	// told is only for the checkers: the members in the last roster that the front port has had the time to save.
 	told []*sentinel
 }
@@ -35,18 +35,21 @@ type frontPort struct {
 // isRefused reports whether the servers refuse its certificate.
 func (p *frontPort) isRefused() bool { return p.w.Now < p.refusedUntil }
 
-// portProcess is the shell around the real cores: one event loop, and the follower of the sentinels.
-type portProcess struct {
-	virtual.Process
+// servicePort is one port of a service. It is the shell around the real cores: one event loop, and the follower of the
+// sentinels.
+type servicePort struct {
+	*service
+	// distance is that from the first port.
+	distance int
 	follower
 	lobby
 	paths paths.Table
-	w     *world
-	port  *frontPort
 	pool  *core.Pool
 	// route is the primary that the pool was last told of, or nil.
 	route   *server
 	metrics [core.MetricCount]int64
+	// toldPorts is what the pool was last told of a cluster's ports.
+	toldPorts mux.ShardPorts
 	// turns rotates through the server's event loops, of which the last greeting has named serverLoops.
 	turns, serverLoops int
 
@@ -63,20 +66,19 @@ type portProcess struct {
 	standing standing
 }
 
-func (p *frontPort) start() {
-	if !p.machine.isUp || p.process != nil && p.process.Up {
-		return
-	}
-	w := p.w
-	r := &portProcess{Process: virtual.Process{World: w.World}, w: w, port: p, serverLoops: 1}
-	p.process = r
-	r.Begin()
-	r.pool = core.NewPool(r, "mymaster")
+func (v *service) startPort() {
+	w, p := v.w, v.port
+	r := &servicePort{service: v, distance: len(v.ports), serverLoops: 1}
+	v.ports = append(v.ports, r)
+	r.pool = core.NewPool(r, firstName)
 	r.pool.Now, r.pool.Timeouts = w.Now, core.Fleet{}.Timeouts(defaultWait, false)
 	r.pool.Waiters, r.paths.Random = p.waiters, w.Rand
+	if w.shape.isCluster {
+		r.pool.ServeCluster("")
+	}
 	r.pool.Reroute(errors.New("no sentinel has named a primary"))
 	r.standing = newStanding(r)
-	p.machine.listeners[frontPortNumber] = r.accept
+	p.machine.listeners[portNumber(r.distance)] = r.accept
 	r.follow()
 	if p.pollEvery != 0 {
 		r.Every(p.pollEvery, func() {
@@ -88,18 +90,14 @@ func (p *frontPort) start() {
 // defaultWait is the wait until a sentinel has reported its settings.
 const defaultWait = 5 * time.Second
 
-func (p *frontPort) kill() {
-	r := p.process
-	r.End()
-	delete(p.machine.listeners, frontPortNumber)
-	for _, s := range r.sockets {
-		s.close()
+func (r *servicePort) String() string {
+	if !r.w.shape.isCluster {
+		return r.service.String()
 	}
+	return fmt.Sprint("port ", portNumber(r.distance), " on ", r.port.machine)
 }
 
-func (r *portProcess) String() string { return fmt.Sprint("the front port on ", r.port.machine) }
-
-func (r *portProcess) own(s *socket) {
+func (r *servicePort) own(s *socket) {
 	if len(r.sockets) == cap(r.sockets) {
 		r.sockets = slices.DeleteFunc(r.sockets, func(s *socket) bool { return s.isClosed })
 		r.sockets = slices.Grow(r.sockets, len(r.sockets))
@@ -107,12 +105,12 @@ func (r *portProcess) own(s *socket) {
 	r.sockets = append(r.sockets, s)
 }
 
-func (r *portProcess) post(job func()) {
+func (r *servicePort) post(job func()) {
 	r.jobs = append(r.jobs, job)
 	r.turnWithin(turnTime)
 }
 
-func (r *portProcess) turnWithin(d time.Duration) {
+func (r *servicePort) turnWithin(d time.Duration) {
 	at := r.w.Now + d
 	if r.turnAt != 0 && r.turnAt <= at {
 		return
@@ -125,7 +123,7 @@ func (r *portProcess) turnWithin(d time.Duration) {
 	})
 }
 
-func (r *portProcess) turn() {
+func (r *servicePort) turn() {
 	r.turnAt, r.pool.Now = 0, r.w.Now
 	r.followRoute()
 	ready, jobs := r.ready, r.jobs
@@ -140,15 +138,16 @@ func (r *portProcess) turn() {
 	r.turnWithin(max(r.pool.Patience(), time.Millisecond))
 }
 
-func (r *portProcess) followRoute() {
+func (r *servicePort) followRoute() {
 	r.pool.Unavailable = r.unavailableFor()
-	next := r.w.byAddress[r.tracker.Primary()]
+	r.followCluster()
+	next := r.primary()
 	if next == r.route {
 		return
 	}
-	r.w.Logf("%v forwards to %v", r, next.machine)
+	r.w.Logf("%v forwards to %v", r, next)
 	r.route = next
-	r.w.judgeChoice(r, next.fleet)
+	r.w.judgeChoice(r, next.shard.fleet)
 	for _, d := range slices.Clone(r.dials) {
 		d.fail(errRouteEnded)
 	}

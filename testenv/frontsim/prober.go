@@ -15,7 +15,7 @@ import (
 const refreshMax = 300 * time.Millisecond
 
 // followScene is due after each change of what the sentinels say, and a few times a second.
-func (r *portProcess) followScene() {
+func (r *servicePort) followScene() {
 	contact, fleet := r.tracker.Contact(r.w.Now), r.tracker.Fleet()
 	r.paths.Follow(paths.Scene{
 		Primary: r.tracker.Primary(), Servers: fleet.Servers, UsesTLS: r.w.shape.usesTLS,
@@ -29,12 +29,12 @@ func (r *portProcess) followScene() {
 }
 
 // doubt is due when a dial of the primary has failed.
-func (r *portProcess) doubt() {
+func (r *servicePort) doubt() {
 	r.paths.DialFailed()
 	r.beginProbes()
 }
 
-func (r *portProcess) beginProbes() {
+func (r *servicePort) beginProbes() {
 	for _, probe := range r.paths.Due(r.w.Now) {
 		d := r.dial(r.w.byAddress[probe.Address], fullSegmentBytes, probeGreeting, paths.ProbeMax, paths.ProbeMax)
 		d.done = func(answer string, err error) {
@@ -62,7 +62,7 @@ func outcomeOf(answer string, err error) paths.Outcome {
 }
 
 // unavailableFor returns for how long the primary has said that it does not serve.
-func (r *portProcess) unavailableFor() time.Duration {
+func (r *servicePort) unavailableFor() time.Duration {
 	if since := r.paths.UnavailableSince(); since != 0 {
 		return r.w.Now - since
 	}
@@ -70,7 +70,7 @@ func (r *portProcess) unavailableFor() time.Duration {
 }
 
 // serveReady answers a request for /ready with the cause of its failure, or with "".
-func (r *portProcess) serveReady(reply func(cause string)) {
+func (r *servicePort) serveReady(reply func(cause string)) {
 	var wait time.Duration
 	if r.paths.Refresh(r.w.Now) {
 		wait = refreshMax

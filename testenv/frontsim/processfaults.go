@@ -28,24 +28,24 @@ func killMachine(w *world) func(time.Duration) {
 }
 
 func crashPrimary(w *world) func(time.Duration) {
-	f := pick(w, w.ports).process.standing.fleet
+	shard := shardOf(pick(w, w.ports))
 	return func(length time.Duration) {
 		length += 2 * time.Second
-		s := f.primary
-		if f.mayTrouble(length) {
+		s := shard.primary
+		if shard.mayTrouble(length) {
 			s.kill()
-			w.begin(length, fmt.Sprint("the server on ", s.machine, " has crashed"), s.start)
+			w.begin(length, fmt.Sprint(s, " has crashed"), s.start)
 		}
 	}
 }
 
 func switchOver(w *world) func(time.Duration) {
-	f := pick(w, w.ports).process.standing.fleet
+	shard := shardOf(pick(w, w.ports))
 	return func(time.Duration) {
-		if f.mayTrouble(0) {
-			w.Logf("fault: a planned failover of %v", f)
-			f.primary.handOver()
-			f.promote(f.pickReplica())
+		if shard.mayTrouble(0) {
+			w.Logf("fault: a planned failover of %v", shard)
+			shard.primary.handOver()
+			shard.promote(shard.pickReplica())
 		}
 	}
 }
@@ -84,7 +84,9 @@ func refuseCertificate(w *world) func(time.Duration) {
 			p.expiredUntil, what = p.refusedUntil, "has expired"
 		}
 		w.begin(length, fmt.Sprintf("the certificate of %v %s", p.process, what), func() {
-			p.process.post(p.process.pool.RetireLinks)
+			for _, r := range p.process.ports {
+				r.post(r.pool.RetireLinks)
+			}
 		})
 	}
 }

@@ -51,7 +51,7 @@ func (c *session) takeSeat() bool {
 
 func (s *server) noteIfFull() {
 	if s.seated >= s.w.shape.maxClients {
-		s.fleet.fullAt = s.w.Now
+		s.shard.fullAt = s.w.Now
 	}
 }
 
@@ -151,7 +151,7 @@ func (c *session) evict() {
 	c.forsake()
 	if c.isSubscribed {
 		c.client.wasDismissed = true
-		c.server.message.Condemn(c.key, c.server.fleet.offset)
+		c.server.message.Condemn(c.key, c.server.shard.offset)
 		c.server.publishReceipts()
 	}
 }

@@ -9,14 +9,26 @@ import (
 	"valkey/protocol/checkin"
 )
 
-// sentinel knows its fleet's primary while it is in contact with another member, and otherwise keeps its last view.
+// sentinel knows its fleet's shards and their primaries while it is in contact with another member, and otherwise keeps
+// its last views.
 type sentinel struct {
 	fleet     *fleet
 	machine   *machine
 	id        string
 	isRetired bool
-	primary   *server
-	epoch     uint64
+	// lags is set while it has no contact with the other members, whatever its machine has.
+	lags bool
+	// hiddenFrom is a machine that it does not answer, or nil.
+	hiddenFrom *machine
+
+	layout *layout
+	views  []view
+}
+
+// view is what a sentinel knows of a shard.
+type view struct {
+	primary *server
+	epoch   uint64
 }
 
 func newSentinel(f *fleet, m *machine) *sentinel {
@@ -26,32 +38,48 @@ func newSentinel(f *fleet, m *machine) *sentinel {
 
 func (w *world) newID() string { return fmt.Sprintf("%040x", w.Rand.Uint64()) }
 
-func (s *sentinel) answers(to *machine) bool { return !s.isRetired && s.machine.talksTo(to) }
+func (s *sentinel) reaches(m *machine) bool { return !s.isRetired && s.machine.talksTo(m) }
+
+// answers is about a front port on that machine.
+func (s *sentinel) answers(to *machine) bool { return s.reaches(to) && s.hiddenFrom != to }
 
 func (s *sentinel) isCurrent() bool {
-	return slices.ContainsFunc(s.fleet.sentinels, func(other *sentinel) bool {
-		return other != s && other.answers(s.machine)
+	return !s.lags && slices.ContainsFunc(s.fleet.sentinels, func(other *sentinel) bool {
+		return other != s && !other.lags && other.reaches(s.machine)
 	})
 }
 
-// review brings the view up to date.
+// review brings the views up to date.
 func (s *sentinel) review() {
-	if s.primary == nil || s.isCurrent() {
-		s.primary, s.epoch = s.fleet.primary, s.fleet.epoch
+	if s.layout != nil && !s.isCurrent() {
+		return
+	}
+	s.layout = s.fleet.layout()
+	s.views = nil
+	for _, shard := range s.fleet.watched() {
+		s.views = append(s.views, view{shard.primary, shard.epoch})
 	}
 }
 
-func (s *sentinel) answer() discovery.Answer {
+// viewOf returns nil if it watches no shard of that name.
+func (s *sentinel) viewOf(name string) *view {
+	if i := slices.IndexFunc(s.views, func(v view) bool { return v.primary.shard.Name == name }); i >= 0 {
+		return &s.views[i]
+	}
+	return nil
+}
+
+func (s *sentinel) answer(v *view) discovery.Answer {
 	f := s.fleet
 	roster := checkin.Roster{Fleet: checkin.Fleet{Group: f.group}, Self: s.id, IsCurrent: s.isCurrent()}
 	for _, member := range f.sentinels {
 		address := netip.AddrPortFrom(member.machine.ip, sentinelPortNumber)
 		roster.Members = append(roster.Members, checkin.Member{ID: member.id, Address: address.String()})
 	}
-	for _, server := range f.servers {
+	for _, server := range v.primary.shard.servers {
 		if server.Up && server.machine.talksTo(s.machine) {
 			roster.Servers = append(roster.Servers, server.address)
 		}
 	}
-	return discovery.Answer{Primary: s.primary.address, Epoch: s.epoch, Roster: roster}
+	return discovery.Answer{Primary: v.primary.address, Epoch: v.epoch, Shard: v.primary.shard.ID, Roster: roster}
 }

@@ -1,6 +1,7 @@
 package frontsim
 
 import (
+	"fmt"
 	"net/netip"
 	"slices"
 	"time"
@@ -14,8 +15,10 @@ import (
 type server struct {
 	virtual.Process
 	w       *world
-	fleet   *fleet
+	shard   *shard
 	machine *machine
+	// number is its TCP port.
+	number  uint16
 	address string
 	// isPrimary is what the server believes. One that is cut off goes on believing it.
 	isPrimary bool
@@ -42,25 +45,29 @@ const (
 	turnTime = 50 * time.Microsecond
 )
 
-func newServer(f *fleet, m *machine) *server {
-	m.server = &server{w: f.w, fleet: f, machine: m, address: netip.AddrPortFrom(m.ip, serverPortNumber).String()}
-	f.w.byAddress[m.server.address] = m.server
-	m.server.start()
-	return m.server
+func newServer(of *shard, m *machine) *server {
+	s := &server{w: of.w, shard: of, machine: m, number: uint16(serverPortNumber - of.number)}
+	s.address = netip.AddrPortFrom(m.ip, s.number).String()
+	m.servers = append(m.servers, s)
+	s.w.byAddress[s.address] = s
+	s.start()
+	return s
 }
 
+func (s *server) String() string { return fmt.Sprintf("the server of %v on %v", s.shard, s.machine) }
+
 func (s *server) start() {
-	if s.fleet.isTornDown || !s.machine.isUp {
+	if s.shard.isStopped || !s.machine.isUp {
 		return
 	}
 	// A fresh Process would take the events of the last one for its own.
 	*s = server{
-		Process: s.Process, w: s.w, fleet: s.fleet, machine: s.machine, address: s.address,
+		Process: s.Process, w: s.w, shard: s.shard, machine: s.machine, number: s.number, address: s.address,
 		byKey: map[receipts.Key]*session{}, migrated: map[mux.Home]*session{},
 	}
 	s.World = s.w.World
 	s.Begin()
-	s.machine.listeners[serverPortNumber] = s.accept
+	s.machine.listeners[s.number] = s.accept
 	s.Every(sweepEvery, s.sweep)
 	s.Every(s.w.shape.feedEvery, s.feed)
 }
@@ -68,17 +75,17 @@ func (s *server) start() {
 func (s *server) kill() {
 	s.End()
 	s.isPrimary = false
-	delete(s.machine.listeners, serverPortNumber)
+	delete(s.machine.listeners, s.number)
 	for _, k := range s.links {
 		if far := k.socket.peer.machine; s.machine.cuts[far] == 0 && !k.socket.isClosed {
-			far.port.process.standing.severedAt = s.w.Now
+			k.from.standing.severedAt = s.w.Now
 		}
 		k.socket.close()
 	}
 }
 
 // hasLease reports whether the server runs requests.
-func (s *server) hasLease() bool { return s.isPrimary && s.fleet.primary == s && s.fleet.hasReplica(s) }
+func (s *server) hasLease() bool { return s.isPrimary && s.shard.primary == s && s.shard.hasReplica(s) }
 
 // wake schedules a turn.
 func (s *server) wake() {
@@ -112,8 +119,8 @@ func (s *server) publishReceipts() {
 		return
 	}
 	if s.hasLease() {
-		s.message.Commit(s.fleet.offset)
-		s.fleet.table.ApplyOwn(&s.message, s.w.Now.Milliseconds())
+		s.message.Commit(s.shard.offset)
+		s.shard.table.ApplyOwn(&s.message, s.w.Now.Milliseconds())
 	}
 	s.message.Reset()
 }

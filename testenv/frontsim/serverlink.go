@@ -14,8 +14,8 @@ import (
 type serverLink struct {
 	server *server
 	socket *socket
-	// from is the front port's process, which only the checkers and the test of its certificate may look at.
-	from *portProcess
+	// from is the port that has dialed, which only the checkers and the test of its certificate may look at.
+	from *servicePort
 	// loop is the event loop that has the link, or -1 before the greeting.
 	loop int
 
@@ -27,6 +27,10 @@ type serverLink struct {
 	emptySince time.Duration
 	isReplaced bool
 	isCutOff   bool
+
+	// ports is the last whole list of a cluster's ports, or nil.
+	ports       mux.ShardPorts
+	portsReader mux.ShardPortsReader
 }
 
 // keepAlive is the default of tcp-keepalive.
@@ -34,7 +38,7 @@ const keepAlive = 300 * time.Second
 
 func (s *server) accept(socket *socket) {
 	k := &serverLink{
-		server: s, socket: socket, from: socket.peer.machine.port.process, loop: -1, streams: map[uint32]*session{},
+		server: s, socket: socket, from: socket.dialer, loop: -1, streams: map[uint32]*session{},
 		emptySince: s.w.Now,
 	}
 	socket.wake, socket.tap = s.wake, s.w.newTap()
@@ -93,6 +97,8 @@ func (k *serverLink) take(f *mux.Frame) error {
 		}
 	case f.Kind == mux.KindNote:
 		k.server.forget(keep.RecoveryToken(f.Bytes))
+	case f.Kind == mux.KindShardPort:
+		return k.takeShardPort(f)
 	case c == nil:
 	case f.Kind == mux.KindData:
 		return c.receive(f.Bytes)
@@ -112,6 +118,15 @@ func (k *serverLink) take(f *mux.Frame) error {
 		c.lose()
 	}
 	return nil
+}
+
+func (k *serverLink) takeShardPort(f *mux.Frame) error {
+	ports, err := k.portsReader.Take(f)
+	if ports != nil {
+		k.ports = ports
+		k.server.w.judgePorts(k)
+	}
+	return err
 }
 
 // begin takes a frame that brings a stream to the link.
@@ -180,7 +195,7 @@ func (k *serverLink) find(home mux.Home) *session {
 		return c
 	}
 	if old := k.named(home.Link); old != nil {
-		if c := old.streams[home.ID]; c != nil && c.home == (mux.Home{}) {
+		if c := old.streams[home.ID]; c != nil && !c.hasMigrated() {
 			return c
 		}
 	}

@@ -99,11 +99,16 @@ func (c *session) execute() {
 func replyTo(request []byte) []byte { return fmt.Appendf(nil, "+%d\n", numberOf(request)) }
 
 func (c *session) write(request []byte) {
-	s, f := c.server, c.server.fleet
-	f.offset++
+	s, shard := c.server, c.server.shard
+	shard.offset++
 	c.uncommitted.Raw(replyTo(request))
-	c.log.Write(&s.message, &f.table, &c.uncommitted, c.taken, f.offset, c.state)
-	s.w.judgeRun(s.w.requests[numberOf(request)], s)
+	c.log.Write(&s.message, &shard.table, &c.uncommitted, c.taken, shard.offset, c.state)
+	r := s.w.requests[numberOf(request)]
+	s.w.judgeRun(r, s)
+	if s.w.shape.isCluster {
+		s.w.judgeRedirection(r, c)
+		s.w.judgeShard(r, s)
+	}
 }
 
 func (c *session) subscribe() {
@@ -139,7 +144,7 @@ func (c *session) feed() {
 func (c *session) markBoundary() {
 	s := c.server
 	boundary := receipts.Boundary{
-		Taken: c.taken, Flags: keep.LoggedIn, State: c.state, Waiting: c.blocked, Offset: s.fleet.offset,
+		Taken: c.taken, Flags: keep.LoggedIn, State: c.state, Waiting: c.blocked, Offset: s.shard.offset,
 	}
 	switch {
 	case c.blocked != nil:
@@ -158,7 +163,7 @@ func (c *session) markBoundary() {
 
 // release sends the committed replies, and the recovery point behind them.
 func (c *session) release() {
-	f := c.server.fleet
+	shard := c.server.shard
 	if c.isClosing {
 		return
 	}
@@ -168,7 +173,7 @@ func (c *session) release() {
 		c.send(keep.AppendFrame(nil, keep.KindData, c.uncommitted.Buf))
 		c.uncommitted = resp.Writer{}
 	}
-	point, _ := f.table.Point(f.offset)
+	point, _ := shard.table.Point(shard.offset)
 	if boundary, progress, isDue := c.log.RecoveryPoint(point, c.server.w.Now.Milliseconds()); isDue {
 		c.report(progress, boundary.State, boundary.Waiting)
 	}

@@ -11,13 +11,13 @@ import (
 	"valkey/protocol/keep"
 )
 
-// This file makes a portProcess a core.Shell.
+// This file makes a servicePort a core.Shell.
 
 // dialMax is the timeout of an attempt to connect to a server.
 const dialMax = time.Second
 
 // dialLink dials the primary for a link. done is called in a turn of the event loop.
-func (r *portProcess) dialLink(how core.Dial, done func(s *socket, answer string, err error)) *dial {
+func (r *servicePort) dialLink(how core.Dial, done func(s *socket, answer string, err error)) *dial {
 	segmentBytes := fullSegmentBytes
 	if how.SmallPackets {
 		segmentBytes = smallSegmentBytes
@@ -35,7 +35,7 @@ func (r *portProcess) dialLink(how core.Dial, done func(s *socket, answer string
 	return d
 }
 
-func (r *portProcess) DialLink(k *core.Link, how core.Dial) (cancel func()) {
+func (r *servicePort) DialLink(k *core.Link, how core.Dial) (cancel func()) {
 	d := r.dialLink(how, func(s *socket, answer string, err error) {
 		if err != nil {
 			k.Fail(err)
@@ -50,30 +50,30 @@ func (r *portProcess) DialLink(k *core.Link, how core.Dial) (cancel func()) {
 	return func() { d.fail(errCancelled) }
 }
 
-func (r *portProcess) NextLinkNumber() uint32 {
+func (r *servicePort) NextLinkNumber() uint32 {
 	r.turns++
 	return uint32(r.turns % r.serverLoops)
 }
 
-func (r *portProcess) Refusal(client netip.AddrPort, why error) []byte {
+func (r *servicePort) Refusal(client netip.AddrPort, why error) []byte {
 	r.Abandoned(client, why)
 	return fmt.Appendf(nil, "-%v\r\n", why)
 }
 
 // Abandoned keeps the product's words for the story. No checker decides by them.
-func (r *portProcess) Abandoned(client netip.AddrPort, why error) {
+func (r *servicePort) Abandoned(client netip.AddrPort, why error) {
 	r.w.connections[client].words = why
 }
 
-func (r *portProcess) Adapts() bool   { return false }
-func (r *portProcess) Random() uint64 { return 0 }
+func (r *servicePort) Adapts() bool   { return false }
+func (r *servicePort) Random() uint64 { return 0 }
 
-func (r *portProcess) DialOwn(*core.OwnLink, core.Entry) {
+func (r *servicePort) DialOwn(*core.OwnLink, core.Entry) {
 	panic("BUG: every simulated server takes links")
 }
 
-func (r *portProcess) DoubtSupport()                     { panic("BUG: every simulated server keeps sessions") }
-func (r *portProcess) LosesLargePackets()                {}
-func (r *portProcess) IsOnThisMachine(a netip.Addr) bool { return a == r.port.machine.ip }
-func (r *portProcess) TakesLinks() bool                  { return true }
-func (r *portProcess) Count(m core.Metric, delta int64)  { r.metrics[m] += delta }
+func (r *servicePort) DoubtSupport()                     { panic("BUG: every simulated server keeps sessions") }
+func (r *servicePort) LosesLargePackets()                {}
+func (r *servicePort) IsOnThisMachine(a netip.Addr) bool { return a == r.port.machine.ip }
+func (r *servicePort) TakesLinks() bool                  { return true }
+func (r *servicePort) Count(m core.Metric, delta int64)  { r.metrics[m] += delta }

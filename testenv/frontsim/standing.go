@@ -5,13 +5,18 @@ import (
 	"time"
 )
 
-// standing is the truth about one process of a front port, from which the checkers take their premises. It is derived
-// from machines, paths and packets, and never from what the process believes.
+// standing is the truth about one port of a front port's process, from which the checkers take their premises. It is
+// derived from machines, paths and packets, and never from what the process believes.
 type standing struct {
-	process *portProcess
+	of *servicePort
 	// fleet is the one that the process forwards to. Before that, it is the one that it should choose.
 	fleet     *fleet
 	hasChosen bool
+	chosenAt  time.Duration
+	// shard is the one of fleet that is agreed for the port. Without a current sentinel, it is the one last told of.
+	shard *shard
+	// replacedAt is when that last took the place of another shard of the fleet, or 0.
+	replacedAt time.Duration
 	// option is the fleet that the options have led to ever since the start, or nil.
 	option *fleet
 	// learned is the fleet that the front port had been told of before the start, or nil.
@@ -19,6 +24,8 @@ type standing struct {
 	// told is the primary that the fleet's sentinels have last named to the process, in toldEpoch.
 	told      *server
 	toldEpoch uint64
+	// news is kept only for the first port of a cluster, oldest first.
+	news []news
 
 	// severedAt is when its flows were last reset, or closed by a crash, or it was told of another primary.
 	severedAt time.Duration
@@ -90,12 +97,20 @@ func (h *history) within(s span) (total time.Duration) {
 	return total
 }
 
-func newStanding(r *portProcess) standing {
+func newStanding(r *servicePort) standing {
 	p := r.port
-	s := standing{process: r, option: p.optionsLeadTo(), fleet: r.w.fleets[0]}
+	s := standing{of: r, option: p.optionsLeadTo(), fleet: r.w.fleets[0]}
 	if len(p.told) > 0 {
 		s.fleet, s.learned = p.told[0].fleet, p.told[0].fleet
 	}
+	if r.distance > 0 { // A further port must stay with the fleet of the first.
+		first := r.first()
+		s = standing{
+			of: r, fleet: first.primary().shard.fleet, hasChosen: true, chosenAt: r.w.Now,
+			orphaned: slices.Clone(first.standing.orphaned),
+		}
+	}
+	s.shard = s.fleet.layout().behind(r.distance)
 	s.disturb()
 	return s
 }
@@ -112,27 +127,38 @@ func (p *frontPort) optionsLeadTo() *fleet {
 
 // disturb records a fault that takes no time.
 func (s *standing) disturb() {
-	s.troubled.set(true, s.process.w.Now)
-	s.hindered.set(true, s.process.w.Now)
+	s.troubled.set(true, s.of.w.Now)
+	s.hindered.set(true, s.of.w.Now)
 }
 
 // hear records a sentinel's answer.
-func (s *standing) hear(from *sentinel) {
+func (s *standing) hear(from *sentinel, v *view) {
 	if from.fleet != s.fleet {
 		return
 	}
-	if from.epoch > s.toldEpoch {
-		s.severedAt = s.process.w.Now
-		s.told, s.toldEpoch = from.primary, from.epoch
+	if s.isNews(v) {
+		s.severedAt = s.of.w.Now
+		s.told, s.toldEpoch = v.primary, v.epoch
 	}
-	if from.isCurrent() {
-		r, members := s.process, slices.Clone(from.fleet.sentinels)
+	if from.isCurrent() && s.of.distance == 0 {
+		r, members := s.of, slices.Clone(from.fleet.sentinels)
 		r.After(time.Second, func() { r.port.told = members })
 	}
 }
 
+// isNews reports whether v supersedes what the port has been told. No other shard supersedes the agreed one.
+func (s *standing) isNews(v *view) bool {
+	switch {
+	case s.told == nil:
+		return true
+	case v.primary.shard != s.told.shard:
+		return s.told.shard != s.fleet.layout().behind(s.of.distance)
+	}
+	return v.epoch > s.toldEpoch
+}
+
 func (s *standing) update() {
-	r := s.process
+	r := s.of
 	p, now := r.port, r.w.Now
 	option := p.optionsLeadTo()
 	if option != s.option {
@@ -141,21 +167,22 @@ func (s *standing) update() {
 	if !s.hasChosen && option != nil && option != s.fleet {
 		s.follow(option)
 	}
-	f, m := s.fleet, p.machine
-	// In a failover, what counts is the path to the next primary.
-	next := f.primary
-	if f.successor != nil {
-		next = f.successor
-	}
 	isInformed := s.reachesSentinel()
-	hasPath := !f.isTornDown && m.talksTo(next.machine) && (isInformed || s.told == next)
-	hasWay := hasPath && f.primary.hasLease()
+	s.followShard(isInformed)
+	shard, m := s.shard, p.machine
+	// In a failover, what counts is the path to the next primary.
+	next := shard.primary
+	if shard.successor != nil {
+		next = shard.successor
+	}
+	hasPath := !shard.isGone() && m.talksTo(next.machine) && (isInformed || s.told == next)
+	hasWay := hasPath && shard.primary.hasLease()
 	isImpaired := !r.Alive() || !hasPath || p.isRefused()
-	s.outages.set(!f.primary.Up || !m.talksTo(f.primary.machine), now)
+	s.outages.set(!shard.primary.Up || !m.talksTo(shard.primary.machine), now)
 	s.wayless.set(!hasWay, now)
 	s.unwelcome.set(!hasWay || p.isRefused(), now)
 	s.troubled.set(isImpaired || m.largeCuts[next.machine] > 0, now)
-	s.hindered.set(isImpaired || !hasWay || s.told != f.primary, now)
+	s.hindered.set(isImpaired || !hasWay || s.told != shard.primary, now)
 	s.stalled.set(!r.Alive(), now)
 	s.refused.set(p.isRefused(), now)
 	s.orphaned.set(!isInformed, now)
@@ -164,12 +191,29 @@ func (s *standing) update() {
 func (s *standing) follow(f *fleet) {
 	s.fleet = f
 	s.told, s.toldEpoch = nil, 0
+	s.news = nil
+	s.disturb()
+}
+
+func (s *standing) followShard(isInformed bool) {
+	next := s.fleet.layout().behind(s.of.distance)
+	if !isInformed && s.told != nil {
+		next = s.told.shard
+	}
+	if next == s.shard {
+		return
+	}
+	if next.fleet == s.shard.fleet {
+		s.replacedAt = s.of.w.Now
+		s.of.w.noteReplacement(s.shard, next)
+	}
+	s.shard = next
 	s.disturb()
 }
 
 // reachesSentinel reports whether a current sentinel of its fleet answers at an address that the front port has.
 func (s *standing) reachesSentinel() bool {
-	p := s.process.port
+	p := s.of.port
 	return p.optionsLeadTo() == s.fleet || slices.ContainsFunc(p.told, func(member *sentinel) bool {
 		return member.fleet == s.fleet && member.answers(p.machine) && member.isCurrent()
 	})
@@ -177,6 +221,6 @@ func (s *standing) reachesSentinel() bool {
 
 // calmFor returns for how long nothing at all has been wrong.
 func (s *standing) calmFor() time.Duration {
-	now := s.process.w.Now
+	now := s.of.w.Now
 	return min(s.troubled.freeFor(now), s.hindered.freeFor(now))
 }

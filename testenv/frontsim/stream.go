@@ -15,6 +15,8 @@ type stream struct {
 	isClosing, isClosed bool
 }
 
+func (s *stream) hasMigrated() bool { return s.home != mux.Home{} }
+
 func (c *session) receive(b []byte) error {
 	switch {
 	case c.hasEnded && c.flow.IsRecalled():

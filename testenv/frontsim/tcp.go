@@ -36,6 +36,8 @@ type flow struct {
 	segmentBytes int
 	// isForgotten makes a firewall drop the flow's packets for good.
 	isForgotten bool
+	// dialer is the port that has opened a flow to a server.
+	dialer *servicePort
 }
 
 // socket is one end of a TCP connection.

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// clause is one of docs/reference/front-port-contract.md.
+// clause is one of docs/reference/front-port-contract.md, or a further promise of --cluster.
 type clause string
 
 const (
@@ -17,6 +17,10 @@ const (
 	bounded         clause = "bounded"
 	optionsDecide   clause = "options-decide"
 	readyMeansReady clause = "ready-means-ready"
+
+	shardsApart clause = "shards-apart"
+	portsTold   clause = "ports-told"
+	portsFollow clause = "ports-follow"
 )
 
 // recoveryMax is how soon after a network has healed all must be as before.
@@ -46,6 +50,13 @@ const (
 	mustFail       situation = "7: new clients cannot be served"
 	mustPass       situation = "7: a healthy front port sees a failover"
 
+	servedBesideTrouble situation = "shards-apart: a client is served while another shard has trouble"
+	toldOfChange        situation = "ports-told: a link outlasts a change of the list"
+	toldOnSpare         situation = "ports-told: a link has carried no session yet"
+	toldAfterMigration  situation = "ports-told: a request runs on a stream that has migrated"
+	changedShard        situation = "ports-follow: a port goes to another shard"
+	loweredEpoch        situation = "ports-follow: it goes to a lower epoch, while a sentinel lags"
+
 	// leftLivingFleet is no premise, but shows how often judgeSwitch is lenient.
 	leftLivingFleet situation = "a front port leaves a fleet that is only out of its reach"
 )
@@ -53,6 +64,10 @@ const (
 var situations = []situation{
 	answered, failedOver, handedOver, recoveredReply, migrated, timedOut, leftInOutage, sentAndClosed, freed, waitedOut,
 	gaveSeat, gaveMemory, crowded, healed, changedOptions, usedLearned, stayed, mustFail, mustPass,
+}
+
+var clusterSituations = []situation{
+	servedBesideTrouble, toldOfChange, toldOnSpare, toldAfterMigration, changedShard, loweredEpoch,
 }
 
 // verdict is the outcome of a seed.
@@ -79,8 +94,8 @@ func (w *world) fail(c clause, format string, args ...any) {
 	w.violations = append(w.violations, violation{clause: c, what: what, story: w.Story()})
 }
 
-// look runs the checkers that watch the time, for a process that is running.
-func (w *world) look(r *portProcess) {
+// look runs the checkers that watch the time, for a port whose process is running.
+func (w *world) look(r *servicePort) {
 	s := &r.standing
 	s.clients = slices.DeleteFunc(s.clients, func(c *connection) bool { return c.wasEnded })
 	for _, c := range s.clients {
@@ -91,4 +106,7 @@ func (w *world) look(r *portProcess) {
 	}
 	w.judgeCost(r)
 	w.judgeLoyalty(r)
+	if w.shape.isCluster {
+		w.judgePlace(r)
+	}
 }

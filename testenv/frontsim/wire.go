@@ -8,7 +8,7 @@ import (
 
 // wire is a socket of a front port's event loop. It implements core.Client and core.LinkSocket.
 type wire struct {
-	process *portProcess
+	process *servicePort
 	socket  *socket
 	owner   core.Owner
 	// connection is only for the checkers. It is nil for a link.

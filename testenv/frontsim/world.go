@@ -36,12 +36,19 @@ type world struct {
 	version int
 	// healsAt is when the last fault that has begun will end.
 	healsAt time.Duration
+	// hasSuffered is set once the last fault has begun.
+	hasSuffered bool
 	// message is what the subscribers get.
 	message []byte
 }
 
 // shape is what a seed decides at the start.
 type shape struct {
+	// isCluster is --cluster. shards is how many a fleet has at first, and reshapes is set if that changes.
+	isCluster bool
+	shards    int
+	reshapes  bool
+
 	settings timers.Settings
 	latency  time.Duration
 	// commitMax is the longest time from a write to its reply.
@@ -58,8 +65,9 @@ type shape struct {
 }
 
 func (s *shape) String() string {
-	return fmt.Sprintf("wait %v, latency %v, TLS %t, %d event loops, a crowd of %d, maxclients %d, %d bytes free",
-		s.wait(), s.latency, s.usesTLS, s.serverLoops, s.crowd, s.maxClients, s.freeMemoryBytes)
+	return fmt.Sprintf(
+		"%d shards, wait %v, latency %v, TLS %t, %d event loops, a crowd of %d, maxclients %d, %d bytes free",
+		s.shards, s.wait(), s.latency, s.usesTLS, s.serverLoops, s.crowd, s.maxClients, s.freeMemoryBytes)
 }
 
 // wait is the contract's wait.
@@ -77,12 +85,15 @@ const (
 var sentinelNames = []string{"sentinel-1", "sentinel-2", "sentinel-3"}
 
 // simulate runs one seed.
-func simulate(seed uint64) *verdict {
+func simulate(seed uint64, isCluster bool) *verdict {
 	w := &world{
 		World: virtual.NewWorld(seed), verdict: verdict{seen: map[situation]int{}}, zone: new(zone),
 		byIP: map[string]*machine{}, byAddress: map[string]*server{}, connections: map[netip.AddrPort]*connection{},
 	}
 	w.drawShape()
+	if isCluster {
+		w.drawCluster()
+	}
 	w.zone.pointAt(w.newFleet())
 	w.installPorts()
 	w.drawClients()
@@ -90,6 +101,9 @@ func simulate(seed uint64) *verdict {
 	w.Logf("%v", &w.shape)
 	w.review()
 	w.run(warmUp)
+	if w.shape.reshapes {
+		w.reshape()
+	}
 	w.suffer()
 	w.run(max(w.healsAt-w.Now, 0) + coolDown)
 	return &w.verdict
@@ -100,6 +114,7 @@ func (w *world) drawShape() {
 		settings: timers.Settings{DownAfter: 5 * time.Second, RecoverWithin: 1500 * time.Millisecond},
 		latency:  w.Between(100*time.Microsecond, 5*time.Millisecond), commitMax: w.Between(0, 30*time.Millisecond),
 		feedEvery: w.Between(time.Second/2, 2*time.Second), serverLoops: 1 + w.Rand.IntN(2), usesTLS: w.Chance(2),
+		shards: 1,
 	}
 	if w.Chance(10) {
 		w.shape.latency = w.Between(5*time.Millisecond, 20*time.Millisecond)
@@ -119,11 +134,33 @@ func (w *world) drawShape() {
 	w.message = append(bytes.Repeat([]byte{'m'}, pick(w, []int{20, 2000, 8000})), '\n')
 }
 
+func (w *world) drawCluster() {
+	w.shape.isCluster = true
+	w.shape.shards = 2 + w.Rand.IntN(2)
+	w.shape.reshapes = !w.Chance(3)
+}
+
+// drawDistance returns the port of a client, which may be one that is not open yet.
+func (w *world) drawDistance() int {
+	switch {
+	case !w.shape.isCluster:
+		return 0
+	case w.shape.reshapes:
+		return w.Rand.IntN(w.shape.shards + 1)
+	}
+	return w.Rand.IntN(w.shape.shards)
+}
+
 // drawLimits leaves some servers little more room than the living clients need.
 func (w *world) drawLimits() {
 	w.shape.maxClients, w.shape.freeMemoryBytes = 10_000, maxMemoryBytes
 	if w.Chance(2) {
-		w.shape.maxClients = len(w.clients) + pick(w, []int{0, 0, 1, len(w.clients) / 10})
+		var clients [shardsMax]int
+		for _, c := range w.clients {
+			clients[c.distance]++
+		}
+		most := slices.Max(clients[:])
+		w.shape.maxClients = most + pick(w, []int{0, 0, 1, most / 10})
 	}
 	if w.Chance(3) {
 		w.shape.freeMemoryBytes = w.Rand.IntN(maxMemoryBytes / 8)
@@ -141,8 +178,8 @@ func (z *zone) pointAt(f *fleet) {
 func (w *world) installPorts() {
 	onFleet := !w.Chance(3)
 	if onFleet {
-		for _, s := range w.fleets[0].servers {
-			w.installPort(s.machine, w.drawSeeds()).start()
+		for _, m := range w.fleets[0].hosts {
+			w.installPort(m, w.drawSeeds()).start()
 		}
 	}
 	for i := range 1 + w.Rand.IntN(2) {
@@ -179,11 +216,12 @@ func (w *world) drawSeeds() (seeds []discovery.Address) {
 func (w *world) drawClients() {
 	for range 8 + w.Rand.IntN(16) {
 		m, ports := w.drawHome()
-		w.newClient(pick(w, kinds), m, ports)
+		w.newClient(pick(w, kinds), m, ports, w.drawDistance())
 	}
 	m, ports := w.drawHome()
+	distance := w.drawDistance()
 	for range w.shape.crowd {
-		w.newClient(idler, m, ports)
+		w.newClient(idler, m, ports, distance)
 	}
 }
 
@@ -204,10 +242,15 @@ func (w *world) run(d time.Duration) {
 		for limit := min(end, w.Now+lookEvery); w.Step(limit); {
 		}
 		for _, p := range w.ports {
-			p.process.standing.update()
-			if p.process.Alive() {
-				w.look(p.process)
+			for _, r := range p.process.ports {
+				r.standing.update()
+				if r.Alive() {
+					w.look(r)
+				}
 			}
+		}
+		if w.shape.isCluster {
+			w.judgeLinks()
 		}
 	}
 }
@@ -217,13 +260,12 @@ func (w *world) review() {
 	w.version++
 	for _, f := range w.fleets {
 		f.review()
-		for _, s := range f.sentinels {
-			s.review()
-		}
 	}
 	for _, p := range w.ports {
-		p.process.standing.update()
-		p.process.Do(p.process.askAll) // A sentinel answers a waiting check-in at once.
+		for _, r := range p.process.ports {
+			r.standing.update()
+			r.Do(r.askAll) // A sentinel answers a waiting check-in at once.
+		}
 	}
 }
 

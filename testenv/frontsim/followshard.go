@@ -1,0 +1,55 @@
+package frontsim
+
+import (
+	"cmp"
+	"maps"
+
+	"valkey/protocol/shardlist"
+)
+
+// This file is the shell around the real discovery.Shards. The follower of a cluster's first port, the leader, also
+// takes the sentinels' lists. Each follower then asks about the shard that the list in force puts behind its port.
+
+func (r *servicePort) isLeader() bool { return r.w.shape.isCluster && r.distance == 0 }
+
+// targetAt returns the primary about which s is to be asked. It has an ID only if it must be that shard.
+func (r *servicePort) targetAt(s *source) shardlist.Named {
+	target := r.shard
+	if r.isLeader() {
+		target = r.shards.FirstAt(s.list, s.group)
+	}
+	return cmp.Or(target, shardlist.Named{Name: firstName})
+}
+
+func (r *servicePort) reviewShards() {
+	if !r.isLeader() || !r.shards.Review(&r.tracker) {
+		return
+	}
+	r.w.Logf("%v takes version %d of the list", r.service, r.shards.List().Version)
+	r.fleet = r.tracker.Fleet()
+	r.openPorts()
+	r.followShard()
+}
+
+func (r *servicePort) followShard() {
+	if list := r.shards.List(); list != nil {
+		r.shard = list.Behind(r.distance)
+		r.tracker.Want(r.shard.ID, r.w.Now)
+	}
+}
+
+// primary returns the server to forward to, or nil.
+func (r *servicePort) primary() *server {
+	if r.isLeader() && r.shards.List() == nil {
+		return nil
+	}
+	return r.w.byAddress[r.tracker.Primary()]
+}
+
+// followCluster is due in each turn of the event loop, before the route is looked at.
+func (r *servicePort) followCluster() {
+	if !maps.Equal(r.open, r.toldPorts) {
+		r.toldPorts = r.open
+		r.pool.TellShardPorts(r.open)
+	}
+}
