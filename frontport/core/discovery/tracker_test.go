@@ -475,3 +475,37 @@ func TestMachineThatBootsAfterItsReplacementCapturesNoStart(t *testing.T) {
 		w.follows("a")
 	}
 }
+
+func TestOnlyTheWantedShardCounts(t *testing.T) {
+	w := newWorld(t, "123")
+	w.run("g", "123", "old", 9)
+	watch := func(places, shard, primary string, epoch uint64) {
+		for _, digit := range places {
+			a := w.running[place(digit)]
+			w.running[place(digit)] = Answer{Primary: primary, Epoch: epoch, Shard: shard, Roster: a.Roster}
+		}
+	}
+	watch("123", "removed", "old", 9)
+	w.Want("removed", w.now)
+	w.follows("old")
+
+	w.Want("added", w.now)
+	w.follows("old")
+	if w.HasWanted() {
+		t.Error("the primary counts as the new shard's before any sentinel has named that")
+	}
+
+	watch("1", "added", "new", 1)
+	w.follows("new")
+	if !w.HasWanted() {
+		t.Error("the new shard's primary does not count as that")
+	}
+
+	watch("2", "added", "newer", 2)
+	w.follows("newer")
+
+	w.Want("removed", w.now)
+	if w.Primary() != "old" {
+		t.Errorf("the primary is %q, although an answer about the wanted shard is at hand", w.Primary())
+	}
+}
