@@ -24,6 +24,10 @@ func (w *world) reshape() {
 			return
 		}
 		w.reshape()
+		if w.Chance(3) { // The faults alone would too rarely have a sentinel miss a change.
+			lagSentinel(w)(w.Between(0, 2*placeMax))
+			w.review()
+		}
 		f := pick(w, w.ports).process.first().standing.fleet
 		switch watched := f.watched(); {
 		case f.isTornDown || len(f.shards) == lifetimeShardsMax:
