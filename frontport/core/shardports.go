@@ -7,7 +7,7 @@ import (
 	"valkey/protocol/mux"
 )
 
-// clusterPorts is what a pool tells the servers if it serves one shard of a cluster, beside a pool for each other shard.
+// clusterPorts is what a pool tells the servers if it serves one shard of a cluster.
 type clusterPorts struct {
 	// host is the one at which clients find the other ports, or "" for the address that they have connected to.
 	host  string
