@@ -52,8 +52,11 @@ func (c Cluster) Addrs() (addrs []string) {
 
 // Form makes a cluster of new nodes. The first half become primaries with equal ranges of slots, and the second half
 // their replicas.
-func (c Cluster) Form(ctx context.Context) error {
-	return testenv.FormCluster(ctx, len(c)/2, c.peers())
+func (c Cluster) Form(ctx context.Context) error { return c.FormShards(ctx, len(c)/2) }
+
+// FormShards is like Form for any number of primaries, among which the other nodes are divided.
+func (c Cluster) FormShards(ctx context.Context, primaries int) error {
+	return testenv.FormCluster(ctx, primaries, c.peers())
 }
 
 func (c Cluster) peers() (peers []testenv.Peer) {

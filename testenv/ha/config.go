@@ -40,6 +40,8 @@ type Options struct {
 	Shipped bool
 	// NoFront omits the front port that Shipped adds.
 	NoFront bool `json:",omitempty"`
+	// FrontShards gives the front port --cluster, and room for the ports of so many shards.
+	FrontShards int `json:",omitempty"`
 	// FrontArguments are extra command-line options for the front port.
 	FrontArguments []string `json:",omitempty"`
 	// CrashAfter is the sentinels' crash-after-milliseconds. Zero leaves that directive out.
@@ -118,6 +120,18 @@ func (o Options) Watch(name string, primary *Node) string {
 		text += fmt.Sprintf("sentinel auth-user %[1]s %[2]s\nsentinel auth-pass %[1]s %[3]s\n", name, o.User, o.Password)
 	}
 	return text
+}
+
+// watchShard is Watch for an additional shard. As with the task shard add, it gets the first shard's own settings too.
+func (o Options) watchShard(name string, primary *Node) string {
+	var text strings.Builder
+	text.WriteString(o.Watch(name, primary))
+	for line := range strings.Lines(o.SentinelLines) {
+		if before, after, found := strings.Cut(line, " "+Name+" "); found {
+			text.WriteString(before + " " + name + " " + after)
+		}
+	}
+	return text.String()
 }
 
 // shardConfig holds the extra directives that make a strict server a node of a strict cluster.

@@ -7,17 +7,32 @@ import (
 	"strings"
 )
 
-// frontOffset is the distance from the first server's port to the front port, if Options.Port is set.
-const frontOffset = servers
+const (
+	// frontOffset is the distance from the first server's port to the front port, if Options.Port is set.
+	frontOffset = servers
+	// clusterFrontOffset is that distance for a front port with --cluster, whose ports must lie beyond all servers'.
+	clusterFrontOffset = 500
+)
 
 // addFront gives the fleet a front port. first is the first server's port.
 func (f *Fleet) addFront(first int) error {
-	near, err := f.Options.portsNear(frontOffset, first)
+	port, err := f.Options.frontPort(first)
 	if err != nil {
 		return err
 	}
-	f.Front = f.node("front", 0, near[0])
+	f.Front = f.node("front", 0, port)
 	return os.MkdirAll(filepath.Dir(f.Log(f.Front)), 0o755)
+}
+
+func (o Options) frontPort(first int) (int, error) {
+	if o.FrontShards > 0 {
+		return reserveRange(first+clusterFrontOffset, o.FrontShards)
+	}
+	near, err := o.portsNear(frontOffset, first)
+	if err != nil {
+		return 0, err
+	}
+	return near[0], nil
 }
 
 // arguments returns what a node's program is started with. The front port has no configuration file.
@@ -26,7 +41,11 @@ func (f *Fleet) arguments(n *Node) []string {
 		return []string{f.config(n)}
 	}
 	_, port, _ := net.SplitHostPort(n.Addr)
-	return append([]string{
+	arguments := []string{
 		"front", "--keep-sessions", "--port", port, "--name", Name, "--sentinels", strings.Join(f.SentinelAddrs(), ","),
-	}, f.Options.FrontArguments...)
+	}
+	if f.Options.FrontShards > 0 {
+		arguments = append(arguments, "--cluster")
+	}
+	return append(arguments, f.Options.FrontArguments...)
 }

@@ -82,6 +82,19 @@ func reserve(count int) ([]int, error) {
 	return ports, nil
 }
 
+// reserveRange returns the first of count consecutive free ports, at or above from.
+func reserveRange(from, count int) (int, error) {
+	first := from
+	for port := from; port < from+1000; port++ {
+		if tryPorts(port) != nil {
+			first = port + 1
+		} else if port == first+count-1 {
+			return first, nil
+		}
+	}
+	return 0, fmt.Errorf("ha: no %d free ports in a row above %d", count, from)
+}
+
 // tryPorts reserves the given ports, or returns why one of them cannot be bound now.
 func tryPorts(ports ...int) error {
 	for _, port := range ports {

@@ -72,7 +72,7 @@ func (c *StrictCluster) Extend(total int) error {
 			return err
 		}
 		for _, s := range f.Sentinels {
-			if err := f.Configure(s, f.Options.Watch(f.Name(), f.Servers[0])); err != nil {
+			if err := f.Configure(s, f.Options.watchShard(f.Name(), f.Servers[0])); err != nil {
 				return err
 			}
 		}
@@ -181,19 +181,23 @@ func (c *StrictCluster) enlist(f *Fleet, share slot.Range) error {
 
 // introduce makes each primary meet every server of the other shards, which is quicker than gossip.
 func (c *StrictCluster) introduce() error {
+	primaries := map[*Fleet]*Node{}
+	for _, f := range c.Shards {
+		primary, err := f.Leading()
+		if err != nil {
+			return err
+		}
+		primaries[f] = primary
+	}
 	for _, n := range c.Servers() {
 		info, err := Info(n, "cluster")
 		if err != nil {
 			return fmt.Errorf("%s: %w", n.Name, err)
 		}
 		host, port, _ := net.SplitHostPort(n.Addr)
-		for _, f := range c.Shards {
+		for f, primary := range primaries {
 			if slices.Contains(f.Servers, n) {
 				continue
-			}
-			primary, _, err := f.leading()
-			if err != nil {
-				return err
 			}
 			if _, err := Ask(primary, askMax, "CLUSTER", "MEET", host, port, info["shard_bus_port"]); err != nil {
 				return fmt.Errorf("%s: %w", primary.Name, err)
