@@ -23,24 +23,25 @@ func (o options) isSharded() bool {
 	return o.shards != 0 || err == nil && f.Options.Sharded
 }
 
-// createShards creates a strict cluster whose shards have the settings of a strict fleet. It has no front port, since
-// one cannot serve several shards.
+// createShards creates a strict cluster whose shards have the settings of a strict fleet. Only one with exactly once
+// has a front port.
 func (o options) createShards() (*ha.StrictCluster, error) {
 	if !o.shipped {
 		return nil, errors.New("only our programs can be a strict cluster, which needs -shipped")
 	}
 	o.strict = true
 	each := o.fleet()
-	each.NoFront = true
+	if o.exactlyOnce {
+		each.FrontShards = o.shards
+	} else {
+		each.NoFront = true
+	}
 	return ha.CreateStrictCluster(o.dir, each, o.shards)
 }
 
 // bringShards starts the processes that are not running, forms the strict cluster the first time, and waits until it is
 // healthy.
 func bringShards(ctx context.Context, o options) (*ha.StrictCluster, error) {
-	if o.exactlyOnce {
-		return nil, errors.New("EXACTLY_ONCE needs a front port, which a strict cluster does not have")
-	}
 	if o.shards < 0 || o.shards > shardsMax {
 		return nil, fmt.Errorf("the number of shards must be from 1 to %d, not %d", shardsMax, o.shards)
 	}
@@ -55,6 +56,8 @@ func bringShards(ctx context.Context, o options) (*ha.StrictCluster, error) {
 		return nil, fmt.Errorf("the fleet in %s has no shards; %s", c.Shards[0].Dir, removalHint)
 	case o.shards != 0 && o.shards != len(c.Shards):
 		return nil, fmt.Errorf("the cluster in %s has %d shards; %s", c.Shards[0].Dir, len(c.Shards), removalHint)
+	case o.exactlyOnce && !hasRecoveryTime(c.Shards[0]):
+		return nil, fmt.Errorf("the cluster in %s was made without EXACTLY_ONCE; %s", c.Shards[0].Dir, removalHint)
 	}
 	for _, f := range c.Shards {
 		if err := startMissing(f); err != nil {
@@ -64,7 +67,22 @@ func bringShards(ctx context.Context, o options) (*ha.StrictCluster, error) {
 	ctx, cancel := context.WithTimeout(ctx, healthyMax)
 	defer cancel()
 	fmt.Println("waiting until every shard is healthy, and all servers agree on the slots ...")
-	return c, c.Form(ctx)
+	if err := c.Form(ctx); err != nil {
+		return nil, err
+	}
+	return c, testenv.Poll(ctx, healthyMax, func() error { return frontServes(c) })
+}
+
+// frontServes returns an error unless the cluster's front port, if it has one, answers on the port of each shard.
+func frontServes(c *ha.StrictCluster) error {
+	first := c.Shards[0]
+	for i := range first.Options.FrontShards {
+		n := &ha.Node{Addr: fmt.Sprint("127.0.0.1:", first.Front.Port()+i)}
+		if _, err := ha.Ask(n, time.Second, "PING"); err != nil {
+			return fmt.Errorf("the front port does not serve %s: %w", n.Addr, err)
+		}
+	}
+	return nil
 }
 
 func shardsUp(ctx context.Context, o options) error {
@@ -78,6 +96,32 @@ func shardsUp(ctx context.Context, o options) error {
 	showShards(c)
 	first := c.Shards[0]
 	showPage(first)
+	if first.Front != nil {
+		connectToFront(first, o.bin)
+	} else {
+		connectToShards(c, o.bin)
+	}
+	fmt.Println("\nNext: make failover-demo, make status, make down")
+	return nil
+}
+
+// connectToFront prints how clients connect to a cluster that has a front port.
+func connectToFront(first *ha.Fleet, bin string) {
+	fmt.Printf(`
+Each command runs once for the clients of the front port. Manage the cluster through a sentinel:
+
+  %[1]s -c -p %[2]d incr visits
+  %[1]s --sentinel %[3]s status
+
+A cluster client needs only the first port, and sees no failover. Here go-redis:
+
+  redis.NewClusterClient(&redis.ClusterOptions{Addrs: []string{"%[4]s"}})
+`, cliProgram(bin), first.Front.Port(), first.Sentinels[0].Addr, first.Front.Addr)
+}
+
+// connectToShards prints how clients connect to a cluster that has no front port.
+func connectToShards(c *ha.StrictCluster, bin string) {
+	first := c.Shards[0]
 	var seeds []string
 	for _, f := range c.Shards {
 		seeds = append(seeds, f.Servers[0].Addr)
@@ -94,10 +138,7 @@ Cluster clients find each slot's primary by themselves, here go-redis:
       Addrs: []string{"%[4]s"},
       ClusterStateReloadInterval: time.Second, // or it stays with a dead primary for up to a minute
   })
-
-Next: make failover-demo, make status, make down
-`, cliProgram(o.bin), first.Servers[0].Port(), first.Sentinels[0].Addr, strings.Join(seeds, `", "`))
-	return nil
+`, cliProgram(bin), first.Servers[0].Port(), first.Sentinels[0].Addr, strings.Join(seeds, `", "`))
 }
 
 func showShards(c *ha.StrictCluster) {
@@ -129,6 +170,9 @@ func shardsStatus(c *ha.StrictCluster) error {
 	showShards(c)
 	if err := c.Whole(); err != nil {
 		return fmt.Errorf("the cluster is degraded, or slots are moving: %w", err)
+	}
+	if err := frontServes(c); err != nil {
+		return fmt.Errorf("the cluster is degraded: %w", err)
 	}
 	fmt.Println("\nthe cluster is healthy")
 	return nil
