@@ -29,6 +29,8 @@ type options struct {
 	idle                   time.Duration
 	port                   int
 	primaries              int
+	shards                 int
+	recoverWithin          time.Duration
 	clusterPort            int
 	keys, sessions, writes int
 
@@ -47,6 +49,8 @@ func main() {
 	flag.IntVar(&o.port, "port", 23000, "the first of the ports that front and mass use")
 	flag.IntVar(&o.clusterPort, "cluster-port", 7101, "the first of the ports of a cluster's nodes")
 	flag.IntVar(&o.primaries, "primaries", 200, "how many mass starts, each with a replica")
+	flag.IntVar(&o.shards, "shards", 100, "how many front-shards-idle starts, each with two servers")
+	flag.DurationVar(&o.recoverWithin, "recover-within", 1500*time.Millisecond, "their recovery time; 0 is none")
 	flag.IntVar(&o.keys, "keys", 1_000_000, "how many keys undo has")
 	flag.IntVar(&o.sessions, "sessions", 10, "the percentage of those that it restores")
 	flag.IntVar(&o.writes, "writes", 50, "the writes between its AOF's last rewrite and the accident, per 100 keys")
@@ -88,11 +92,14 @@ var extras = withFrontRows(measurements{
 	"migrate":          onCluster("migrate", clusterNodes, "save \"\"\n", clusterMigrate),
 	"cluster-idle":     onCluster("cluster-idle", idleClusterNodes, "", clusterIdle),
 	"shard-crash":      shardCrash, "shard-silent": shardSilent, "shard-move": shardMove, "shard-rate": shardRate,
-	"archive-disaster": withArchive("archive-disaster", (*archiveSite).disasters),
-	"archive-outage":   withArchive("archive-outage", (*archiveSite).outageOfS3),
-	"archive-cpu":      withArchive("archive-cpu", (*archiveSite).cost),
-	"archive-memory":   withArchive("archive-memory", (*archiveSite).memory),
-	"archive-restore":  withArchive("archive-restore", (*archiveSite).restores),
+	"front-shard":       frontRow{"front-shard", compareOneShard}.run,
+	"front-shards":      frontRow{"front-shards", compareShards}.run,
+	"front-shards-idle": frontRow{"front-shards-idle", idleShards}.run,
+	"archive-disaster":  withArchive("archive-disaster", (*archiveSite).disasters),
+	"archive-outage":    withArchive("archive-outage", (*archiveSite).outageOfS3),
+	"archive-cpu":       withArchive("archive-cpu", (*archiveSite).cost),
+	"archive-memory":    withArchive("archive-memory", (*archiveSite).memory),
+	"archive-restore":   withArchive("archive-restore", (*archiveSite).restores),
 })
 
 // strictPrefix marks the kinds that run in strict mode, which only our programs have.

@@ -28,7 +28,7 @@ const moveWriters = 4
 // write to those keys.
 func shardMove(ctx context.Context, o options) error {
 	s := &side{name: "ours", figures: map[string][]float64{}}
-	return withShards(ctx, o, benchShards, func(c *ha.StrictCluster) error {
+	return withShards(ctx, o.shardOptions(), benchShards, func(c *ha.StrictCluster) error {
 		from, to := c.Shards[0], c.Shards[1]
 		keys, err := fillShard(from)
 		if err != nil {
@@ -120,7 +120,7 @@ func shardRate(ctx context.Context, o options) error {
 	if err := errors.Join(fleet.StartServers(ctx), fleet.Start(fleet.Sentinels...)); err != nil {
 		return err
 	}
-	return withShards(ctx, o, 1, func(c *ha.StrictCluster) error {
+	return withShards(ctx, o.shardOptions(), 1, func(c *ha.StrictCluster) error {
 		sides := []*side{
 			{name: "shard", fleet: c.Shards[0], figures: map[string][]float64{}},
 			{name: "fleet", fleet: fleet, figures: map[string][]float64{}},

@@ -36,13 +36,13 @@ func (o options) shardOptions() ha.Options {
 }
 
 // withShards runs a function on a new strict cluster.
-func withShards(ctx context.Context, o options, shards int, use func(*ha.StrictCluster) error) error {
+func withShards(ctx context.Context, each ha.Options, shards int, use func(*ha.StrictCluster) error) error {
 	dir, err := os.MkdirTemp("", "valkey-ha-")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(dir) //nolint:errcheck // A temporary folder that stays does no harm.
-	c, err := ha.CreateStrictCluster(dir, o.shardOptions(), shards)
+	c, err := ha.CreateStrictCluster(dir, each, shards)
 	if err != nil {
 		return err
 	}
@@ -70,7 +70,7 @@ func shardSilent(ctx context.Context, o options) error {
 func loseShardPrimaries(ctx context.Context, o options, kind string, signal syscall.Signal) error {
 	redis.SetLogger(quiet{})
 	s := &side{name: "ours", figures: map[string][]float64{}}
-	return withShards(ctx, o, benchShards, func(c *ha.StrictCluster) error {
+	return withShards(ctx, o.shardOptions(), benchShards, func(c *ha.StrictCluster) error {
 		for n := range o.rounds {
 			if err := s.loseShardPrimary(ctx, o, c, c.Shards[n%len(c.Shards)], signal); err != nil {
 				return err
