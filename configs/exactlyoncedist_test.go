@@ -111,16 +111,15 @@ func TestChartsFrontPortHasExactlyOnce(t *testing.T) {
 	wantFrontOptions(t, cmd)
 }
 
-// printRoleFront prints the options that the role gives a front port. It bypasses Node's constructor, which would read
-// this machine's files.
+// printRoleFront prints the options that the role gives a front port.
 const printRoleFront = `
-import shlex, fleet, node
-n = object.__new__(node.Node)
-n.address, n.has_server = "127.0.0.1", True
-n.fleet = fleet.Fleet("mymaster", [n.address], [n.address], n.address, {"sentinel": 26379}, {"sentinel": ""}, False, 0)
-n.wanted = {"front": {"port": 6400, "options": ""},
-            "primary": {"down-after-milliseconds": 5000, node.RECOVERY_TIME: 1500}}
-print(dict(line.split("=", 1) for line in shlex.split(n.front_environment()))["OPTIONS"])
+import shlex, fleet, frontport, memberfront
+address = "127.0.0.1"
+own = fleet.Fleet("mymaster", [address], [address], address, {"sentinel": 26379}, {"sentinel": ""}, False, 0)
+wanted = {"front": {"port": 6400, "options": ""}, "cluster": False, "shards": 1,
+          "primary": {"down-after-milliseconds": 5000, frontport.RECOVERY_TIME: 1500}}
+environment = memberfront.MemberFront(own, wanted, address).environment()
+print(dict(line.split("=", 1) for line in shlex.split(environment))["OPTIONS"])
 `
 
 func TestRolesFrontPortHasExactlyOnce(t *testing.T) {

@@ -5,6 +5,7 @@
   gather_facts: false
   vars:
     ansible_pipelining: true
+    valkey_balances_last: true
   roles: [valkey]
 
 # It comes second, so that no application's machine can hold a repair of the fleet back.
@@ -16,3 +17,13 @@
     ansible_pipelining: true
   tasks:
     - ansible.builtin.import_role: {name: valkey, tasks_from: applications, defaults_from: applications}
+
+- name: Slots for new shards, once the front ports can serve them
+  hosts: valkey[0]
+  become: "{{ ansible_user | default('') != 'root' }}"
+  gather_facts: false
+  vars:
+    ansible_pipelining: true
+    valkey_balances_last: true
+  tasks:
+    - ansible.builtin.import_role: {name: valkey, tasks_from: balance}

@@ -70,7 +70,6 @@ func TestRoleRefusesWhatDefeatsExactlyOnce(t *testing.T) {
 	for variable, cause := range map[string]string{
 		"valkey_strict=false":                     "remove them - valkey_strict",
 		"valkey_front_port=0":                     "remove them - valkey_front_port",
-		"valkey_shards=2":                         "valkey_exactly_once needs a front port",
 		"{valkey_config: {AppendOnly: no}}":       "remove them - appendonly",
 		"{valkey_config: {min-sync-replicas: 0}}": "remove them - min-sync-replicas",
 

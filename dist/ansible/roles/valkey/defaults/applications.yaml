@@ -1,6 +1,7 @@
 # The variables of an application's machine, which is a host of the group valkey_applications.
 
 # The front port on 127.0.0.1. Empty means 6400, or the port of one that was set up by hand. 0 removes it.
+# Each further shard takes the next port.
 valkey_front_port: ""
 # More options of valkey-sentinel front, such as "--http-port 8400".
 valkey_front_options: ""
@@ -18,6 +19,7 @@ valkey_password: "{{ hostvars[valkey_first].valkey_password | default('') }}"
 valkey_sentinel_password: "{{ hostvars[valkey_first].valkey_sentinel_password if 'valkey_sentinel_password' in hostvars[valkey_first] else valkey_password }}"
 valkey_exactly_once: "{{ hostvars[valkey_first].valkey_exactly_once | default(false) }}"
 valkey_shards: "{{ hostvars[valkey_first].valkey_shards | default(1) }}"
+valkey_cluster: "{{ hostvars[valkey_first].valkey_cluster | default(valkey_shards | int > 1) }}"
 valkey_tls: "{{ hostvars[valkey_first].valkey_tls | default(false) }}"
 valkey_tls_ca: "{{ hostvars[valkey_first].valkey_tls_ca | default('') }}"
 valkey_primary_config: "{{ hostvars[valkey_first].valkey_primary_config | default({}) }}"

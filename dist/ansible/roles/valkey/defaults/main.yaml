@@ -16,10 +16,11 @@ valkey_strict: "{{ valkey_exactly_once | bool or valkey_pair | bool }}"
 # Set it in the inventory for one host of three, which then runs only a sentinel. The other two are a pair in strict
 # mode, and either goes on alone if the other fails.
 valkey_tie_breaker: false
-# The number of shards. More than one needs valkey_strict and cluster clients. The group is cut in its order into equal
-# parts of three or more machines, and only the first part runs sentinels.
+# The number of shards. More than one needs cluster clients, and valkey_exactly_once or valkey_strict. The group is cut
+# in its order into equal parts of three or more machines, and only the first part runs sentinels and front ports.
 valkey_shards: 1
 # Makes even one shard a strict cluster, which serves both Sentinel clients and cluster clients. It cannot be undone.
+# The front ports get --cluster, so their clients reconnect once.
 valkey_cluster: "{{ valkey_shards | int > 1 }}"
 # Answers yes when a task asks whether applications are ready for a cluster, or for more shards: give it with -e.
 valkey_shards_confirm: false
@@ -49,6 +50,7 @@ valkey_sentinel_config: {}
 valkey_primary_config: {}
 
 # A port on each machine that leads any client to the primary, and keeps its session. 0 is none.
+# Each further shard takes the next port.
 valkey_front_port: "{{ 6400 if valkey_exactly_once | bool else 0 }}"
 # More options of valkey-sentinel front, such as "--http-port 8400".
 valkey_front_options: ""

@@ -9,9 +9,11 @@ import shlex
 import conffile
 from addresses import endpoint, resolve, resolve_list, split_endpoint
 from certificates import CA, CERT, KEY, Certificates
+from frontcluster import FrontCluster, check_front_package
 from frontfile import FrontFile, parse_options
 from frontport import FrontPort, wait_options
 from frontprogram import find_program
+from frontrange import refuse_collisions
 from node import RECORD as FLEET_RECORD
 from ordering import Ordering
 from packages import refuse_downgrade, refuse_other_systems
@@ -51,8 +53,8 @@ class Application:
             return self.wanted["sentinels"].split(",")
         return [endpoint(resolve(host, name), self.wanted["sentinel_port"]) for host, name in self.wanted["addresses"].items()]
 
-    def options(self):
-        """Returns those that the variables ask for. A front port that was set up by hand gets no defaults."""
+    def plain_options(self):
+        """Returns those that the variables ask for, without --cluster. One that was set up by hand gets no defaults."""
         options = {}
         if not self.record["taken over"]:
             options = {"port": PORT, "keep-sessions": "", **parse_options(" ".join(wait_options(self.wanted["primary"])))}
@@ -65,15 +67,31 @@ class Application:
             raise Failure(f"valkey_front_options begins with {more['']}, which is no option")
         return {**options, **more}
 
+    def dropped_options(self):
+        """Returns the names of the options that go unless the variables still ask for them."""
+        dropped = [name for name in self.record.get("options", []) if name not in ("port", "sentinels")]
+        if not self.wanted["tls"]:
+            dropped += ["tls", *TLS_FILES]
+        return dropped
+
+    def cluster(self):
+        dropped, present = self.dropped_options(), FrontFile(self.port.environment()).options()
+        kept = {name: value for name, value in present.items() if name not in dropped}
+        return FrontCluster(self.wanted["cluster"], self.wanted["shards"], {**kept, **self.plain_options()},
+                            f"{self.program.programs}/valkey-sentinel")
+
+    def options(self):
+        options = self.plain_options()
+        if self.cluster().is_served():
+            options.setdefault("cluster", "")
+        return options
+
     def file(self):
         """Returns the front port's file as it is to be."""
         file, options = FrontFile(self.port.environment()), self.options()
         if "sentinels" not in options and resolve_list(file.options().get("sentinels", "")) != set(self.sentinels()):
             file.set_option("sentinels", ",".join(self.sentinels()))
-        dropped = [name for name in self.record.get("options", []) if name not in ("port", "sentinels")]
-        if not self.wanted["tls"]:
-            dropped += ["tls", *TLS_FILES]
-        for name, value in {**dict.fromkeys(dropped), **options}.items():
+        for name, value in {**dict.fromkeys(self.dropped_options()), **options}.items():
             file.set_option(name, value)
         if self.wanted["tls"] and "tls" not in file.options():
             raise Failure("with valkey_tls, an application's machine needs valkey_front_tls_cert and valkey_front_tls_key")
@@ -134,6 +152,9 @@ class Application:
         except Failure as failure:  # It names the fleet's variables.
             text = str(failure).replace("valkey_tls_cert", "valkey_front_tls_cert")
             raise Failure(text.replace("valkey_tls_key", "valkey_front_tls_key")) from None
+        if is_ours:
+            warnings += self.cluster().check(judge_program=not outdated)
+            refuse_collisions(self.port, self.file().options(), self.wanted["shards"], {})
         return {"outdated": outdated, "warnings": warnings + list(self.ordering.warnings()),
                 "changes": self.port_changes() + ["order the application's services"] * self.ordering.differs()}
 
@@ -162,6 +183,8 @@ class Application:
 
     def run_port(self):
         if self.outdated():
+            if int(self.wanted["shards"]) > 1:
+                check_front_package(self.wanted["packages"])
             self.program.install(self.wanted["packages"], self.wanted["version"])
         if self.tls:
             self.tls.install()

@@ -30,6 +30,15 @@ def quote(word):
     return '"' + "".join(chr(b) if plain.match(chr(b)) else f"\\x{b:02x}" for b in os.fsencode(word)) + '"'
 
 
+def as_text(value):
+    """Undoes YAML, which makes booleans of yes and no."""
+    if isinstance(value, bool):
+        return "yes" if value else "no"
+    if isinstance(value, list):
+        return " ".join(map(as_text, value))
+    return "" if value is None else str(value)
+
+
 def environment(**variables):
     """Returns the text of an EnvironmentFile for systemd."""
     escaped = {name: re.sub(r'[\\"$`]', r"\\\g<0>", value) for name, value in variables.items()}

@@ -18,8 +18,11 @@ import restarts
 from addresses import is_name, resolve
 from backups import Backups
 from certificates import CERT, Certificates
+from conffile import as_text
 from fleet import Fleet, Refused, keep_cli
-from frontport import RECOVERY_TIME, FrontPort, wait_options
+from frontcluster import check_front_package
+from frontport import RECOVERY_TIME, FrontPort
+from memberfront import MemberFront
 from move import ANNOUNCED, HIDDEN, Move
 from packages import apt_install, install_packages, query_packages, refuse_downgrade, refuse_other_systems
 from pair import ALONE
@@ -47,15 +50,6 @@ EXACTLY_ONCE_FILE = "/usr/share/valkey/exactly-once/sentinel.conf"
 BY_NAME = ["sentinel resolve-hostnames", "sentinel announce-hostnames"]
 # A new machine takes these directives from no other: they describe one machine, or hold secrets.
 PRIVATE = re.compile(r"bind|announce|priority$|zone|cpulist|^unixsocket|^tls-|^http-|file$|^role$|^rename-command$")
-
-
-def as_text(value):
-    """Undoes YAML, which makes booleans of yes and no."""
-    if isinstance(value, bool):
-        return "yes" if value else "no"
-    if isinstance(value, list):
-        return " ".join(map(as_text, value))
-    return "" if value is None else str(value)
 
 
 def has_data(folder):
@@ -112,6 +106,9 @@ class Node:
         self.move = Move(self.fleet, self.files, self.record, wanted.get("move_from"), by_name=bool(self.names))
         self.move.defer(self.settings["server"])
         self.shards = Shards(self.fleet, list(shards), wanted["shards_confirm"])
+        # The machines of further shards lack the front port's program, which is the sentinel's.
+        has_front = int(wanted.get("front", {"port": 0})["port"]) != 0 and self.has_server and self.shards.is_first()
+        self.member_front = MemberFront(self.fleet, wanted, self.announced) if has_front else None
         # Backups and archives cover all shards, so the machines of the first one suffice.
         keeps_copies = self.shards.is_first() and self.has_server
         self.backups = Backups(self.fleet, **wanted.get("backup", {}) if keeps_copies else {})
@@ -239,6 +236,7 @@ class Node:
         self.refuse_unsafe()
         self.backups.check()
         self.archiver.check()
+        front_warnings = self.member_front.check(self.settings, self.outdated()) if self.member_front else []
         if self.certificates:
             self.tls_folder().choose()
         stopped = [service for service in self.services if not is_running(service)]
@@ -261,7 +259,8 @@ class Node:
             "new": self.new, "stopped": bool(stopped), "outdated": self.outdated(), "changes": changes,
             "blank": not has_data(FOLDERS["server"]) and not any(file.exists for file in self.files.values()),
             "settings": [] if self.new else list(self.pending("server")), "passwords": bool(passwords) and not self.new,
-            "warnings": list(self.warnings(rotated=[service for service in stale if service not in passwords])),
+            "warnings": [*self.warnings(rotated=[service for service in stale if service not in passwords]), *front_warnings],
+            "unbalanced": self.shards_differ(),
             "replica": bool(self.server_directive("replicaof")), "example": self.example() if self.has_server else {},
         }
 
@@ -324,6 +323,8 @@ class Node:
             raise Failure("valkey_move_from needs packages newer than release 0.7.0: end the move before a downgrade")
         if self.has_server and self.settings["server"].get(ALONE) == "yes" and (self.outdated() or self.new):
             pair.check_package(self.wanted["packages"])
+        if self.member_front and len(self.shards.names) > 1 and (self.outdated() or self.new):
+            check_front_package(self.wanted["packages"])
         keep_cli(f"{self.wanted['packages']}/valkey-tools.deb" if self.outdated() or self.new else None)
         if self.wanted["cluster"]:
             self.shards.check_release()
@@ -553,6 +554,8 @@ class Node:
         """Runs only for a new number of shards, so it leaves slots alone that an operator has moved."""
         if not self.shards_differ():
             return {"changed": False}
+        if self.record.get("shards", 1) == 1 and len(self.shards.names) > 1:
+            self.shards.refuse_plain_front_ports()
         changed = self.shards.rebalance()
         self.record["shards"] = len(self.shards.names)
         self.save_record()
@@ -621,13 +624,7 @@ class Node:
 
     def front_environment(self):
         """Returns the file that the front port's unit reads, which is empty if none is wanted."""
-        front = self.wanted.get("front", {"port": 0})
-        if int(front["port"]) == 0 or not self.has_server:
-            return ""
-        wait = wait_options(self.wanted["primary"])
-        options = ["--keep-sessions", "--sentinels", self.fleet.endpoints("sentinel"), "--port", front["port"],
-                   "--bind", f"127.0.0.1,{self.address}", *wait, *self.fleet.tls_options(), front["options"]]
-        return conffile.environment(OPTIONS=as_text(options), VALKEY_FRONT_SENTINEL_AUTH=self.fleet.passwords["sentinel"])
+        return self.member_front.environment() if self.member_front else ""
 
     def access(self):
         """Returns what the applications' front ports need. After a rotation by hand, the password is not the variable's."""

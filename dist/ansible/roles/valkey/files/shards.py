@@ -1,5 +1,8 @@
 """Makes the fleets of the group the shards of a strict cluster. The tasks of valkey-cli do the work and the checks."""
 
+import contextlib
+
+from addresses import endpoint
 from fleet import CLI, Refused
 from system import Failure, run
 
@@ -55,6 +58,24 @@ class Shards:
             raise Failure(f"{findings}Let the applications run for a while, and repeat this run to see what would "
                           f"fail. Shall the fleet then become a cluster? If so, {CONFIRM}")
         return self.changes("shard", "adopt", self.fleet.name)
+
+    def plain_front_ports(self):
+        """Returns the addresses of those without --cluster. A sentinel knows only the front ports that reach it."""
+        found = set()
+        for address in self.fleet.sentinels:
+            with contextlib.suppress(Refused):  # Older sentinels lack the command, or its field.
+                for words in self.fleet.ask("sentinel", "SENTINEL", "FRONT-PORTS", self.names[0], address=address):
+                    row = dict(zip(words[::2], words[1::2]))
+                    if row.get("cluster") == "no" and row["former"] != "yes":
+                        found.add(endpoint(row["ip"], row["port"]))
+        return sorted(found)
+
+    def refuse_plain_front_ports(self):
+        """Their clients would get MOVED for every slot that leaves the first shard."""
+        plain = self.plain_front_ports()
+        if plain:
+            raise Failure(f"no slot has moved, because the front ports at {', '.join(plain)} lack --cluster. Run the "
+                          "playbook for their machines in the group valkey_applications, or add the option by hand")
 
     def rebalance(self):
         return self.changes("rebalance")

@@ -9,9 +9,6 @@
     - about: front port
       holds: "{{ valkey_front_port == '' or valkey_front_port | int(-1) in range(65536) }}"
       otherwise: valkey_front_port must be a port, or 0.
-    - about: front port of a cluster
-      holds: "{{ valkey_shards | int == 1 or valkey_front_port | string == '0' }}"
-      otherwise: A front port leads to one shard only, so set valkey_front_port to 0 for the applications' machines.
     - about: password
       holds: "{{ valkey_sentinel_password | default('', true) != '' }}"
       otherwise: valkey_password or valkey_sentinel_password is empty. The example inventory reads VALKEYCLI_AUTH.

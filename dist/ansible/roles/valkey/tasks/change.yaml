@@ -116,17 +116,18 @@
   loop: "{{ ansible_play_batch }}"
   loop_control: {loop_var: valkey_turn}
 
-- name: Give the shards equal shares of the slots
-  ansible.builtin.command: "{{ valkey_node }} balance"
-  register: valkey_step
-  changed_when: valkey_step.rc == 0 and (valkey_step.stdout | from_json).changed
-  when: valkey_cluster | bool
-
 - name: Start, change or remove the front port
   ansible.builtin.include_tasks: step.yaml
   vars: {valkey_step_name: front}
   loop: "{{ ansible_play_batch }}"
   loop_control: {loop_var: valkey_turn}
+
+# After the front ports, which need --cluster before a slot moves.
+- name: Give the shards equal shares of the slots
+  ansible.builtin.command: "{{ valkey_node }} balance"
+  register: valkey_step
+  changed_when: valkey_step.rc == 0 and (valkey_step.stdout | from_json).changed
+  when: valkey_cluster | bool and not valkey_balance_waits | bool
 
 - name: Schedule backups, or end them
   ansible.builtin.command: "{{ valkey_node }} backups"

@@ -31,11 +31,6 @@
     - about: settings of a pair
       holds: "{{ not valkey_pair | bool or against_pair | length == 0 }}"
       otherwise: These settings keep a server of a pair from going on alone, so remove them - {{ against_pair | join(', ') }}
-    - about: exactly once with shards
-      holds: "{{ not valkey_exactly_once | bool or valkey_shards | int == 1 }}"
-      otherwise: >-
-        valkey_exactly_once needs a front port, which leads to one shard only. In its place, set valkey_strict, and
-        recover-within-milliseconds in valkey_primary_config.
     - about: exactly once
       holds: "{{ not valkey_exactly_once | bool or switched_off | length == 0 }}"
       otherwise: valkey_exactly_once needs what these settings switch off, so remove them - {{ switched_off | join(', ') }}
@@ -51,9 +46,6 @@
     - about: cluster
       holds: "{{ valkey_strict | bool if valkey_cluster | bool else valkey_shards | int == 1 }}"
       otherwise: Several shards need valkey_cluster, and that needs valkey_strict.
-    - about: front port of a cluster
-      holds: "{{ valkey_shards | int == 1 or valkey_front_port | int == 0 }}"
-      otherwise: A front port leads to one shard only, so set valkey_front_port to 0.
     - about: move
       holds: "{{ not valkey_moves | bool or valkey_exactly_once | bool and not valkey_cluster | bool }}"
       otherwise: valkey_move_from needs valkey_exactly_once, and no valkey_cluster.

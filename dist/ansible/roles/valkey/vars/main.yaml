@@ -29,6 +29,16 @@ valkey_moves: "{{ valkey_move_from | default('', true) != '' }}"
 # In a move, the old server is the primary, so all machines start alike.
 valkey_founds: "{{ (inventory_hostname == valkey_data_machines[0] or valkey_moves | bool) and valkey_blank == valkey_machines }}"
 
+valkey_front_applications: >-
+  {%- set hosts = [] -%}
+  {%- for host in groups.valkey_applications | default([]) if hostvars[host].valkey_front_port | default('') | string != '0' -%}
+  {%- set _ = hosts.append(host) -%}
+  {%- endfor -%}
+  {{ hosts }}
+# A playbook sets valkey_balances_last if it runs tasks/balance.yaml after the applications' machines.
+valkey_balance_waits: >-
+  {{ valkey_balances_last | default(false) | bool and valkey_shards | int > 1 and valkey_front_applications | length > 0 }}
+
 # A new server takes the settings that were changed at run time from the primary, or else from a replica.
 valkey_example: >-
   {{ valkey_machines | map('extract', hostvars) | selectattr('valkey_found', 'defined') | map(attribute='valkey_found')
@@ -142,6 +152,8 @@ valkey_application:
   rotated_from: "{{ valkey_access.rotated_from | default('') }}"
   name: "{{ valkey_primary_name }}"
   primary: "{{ valkey_primary_wanted }}"
+  cluster: "{{ valkey_cluster | bool }}"
+  shards: "{{ valkey_shards }}"
   port: "{{ valkey_front_port }}"
   options: "{{ valkey_front_options }}"
   before: "{{ valkey_front_before }}"
