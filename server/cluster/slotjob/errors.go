@@ -78,8 +78,9 @@ const (
 	whyYielding      = "A failover or shutdown of this primary is under way"
 	whyUnconfirmed   = "The slots were given, but the members have not confirmed that. SLOTMAP GET has the outcome"
 
-	whyTargetLost = "Connection lost to target. Check CLUSTER GETSLOTMIGRATIONS on the target node for more information."
-	whySourceLost = "Connection lost to source. Check CLUSTER GETSLOTMIGRATIONS on the source node for more information."
+	whyPeerReplaced = "A failover has replaced the other end of the move"
+	whyTargetLost   = "Connection lost to target. Check CLUSTER GETSLOTMIGRATIONS on the target node for more information."
+	whySourceLost   = "Connection lost to source. Check CLUSTER GETSLOTMIGRATIONS on the source node for more information."
 )
 
 func whyNotReplicated(replica string) string {

@@ -110,6 +110,16 @@ type Job struct {
 	// start.
 	record      slotmap.Record
 	primaryTerm uint64
+	// hasPeerLed is set, in a strict cluster, once the bus has shown the other end as a primary.
+	hasPeerLed bool
+}
+
+// peer returns the node ID of the other end.
+func (j *Job) peer() string {
+	if j.Export {
+		return j.Target
+	}
+	return j.Source
 }
 
 // Ended reports whether the job has succeeded, failed or been cancelled.
@@ -132,11 +142,10 @@ func (j *Job) deciding() bool {
 func (j *Job) String() string {
 	operation := "import"
 	peer := "source"
-	id := j.Source
+	id := j.peer()
 	if j.Export {
 		operation = "export"
 		peer = "target"
-		id = j.Target
 	}
 	if id == "" {
 		id = "unknown"

@@ -33,6 +33,10 @@ type Shard struct {
 // up.
 const lingerMs = 1000
 
+// grantLateMs is how long a target waits in silence for GrantFailover before it also asks for the source's map, on
+// another connection. It is above the usual time of a failover, so that the question goes to a living primary.
+const grantLateMs = 1200
+
 // mayBeginInShard refuses a job on a server that could not record its outcome.
 func mayBeginInShard(s *Shard) error {
 	switch {
@@ -57,6 +61,7 @@ func (js *Jobs) offer(j *Job) error {
 		return errNotMine
 	}
 	j.record, j.primaryTerm = offer, s.PrimaryTerm
+	j.hasPeerLed = true
 	return nil
 }
 
@@ -79,6 +84,8 @@ func (js *Jobs) accept(j *Job) error {
 		return err
 	}
 	j.record, j.primaryTerm = prepared, s.PrimaryTerm
+	source := js.now.View.Node(j.Source)
+	j.hasPeerLed = source != nil && !source.Replica
 	// Clear the Superseded state (stale keys kept hidden), as the keys that arrive from now on belong to the job.
 	if slots.Meets(s.Map.Superseded) {
 		js.act(Action{Verb: Write, Job: j, Record: s.Map.Vacate(slots)})
@@ -178,7 +185,8 @@ func (js *Jobs) tryFinish(j *Job, hungUp bool) {
 	}
 }
 
-// reviewInShard ends j if the server's term as primary has ended, or if j's slots have changed in the map.
+// reviewInShard ends j if the server's term as primary has ended, or the other end's, or if j's slots have changed in
+// the map.
 func (js *Jobs) reviewInShard(j *Job) {
 	switch s := js.now.Shard; {
 	case j.Tracked:
@@ -191,11 +199,24 @@ func (js *Jobs) reviewInShard(j *Job) {
 		}
 	case s.PrimaryTerm != j.primaryTerm:
 		js.fail(j, whyYielding)
+	case js.isPeerReplaced(j):
+		js.fail(j, whyPeerReplaced)
 	case j.Export && !s.Map.MayGive(j.record):
 		js.fail(j, whyNotMine)
 	case !j.Export && j.State == FailoverRequested && !s.Map.Has(j.record):
 		js.fail(j, whyNotSources)
 	}
+}
+
+// isPeerReplaced reports whether the other end of j has ceased to be its shard's primary. If that server is frozen or
+// cut off, its connection stays open, and the slots' writers would wait for it.
+func (js *Jobs) isPeerReplaced(j *Job) bool {
+	peer := js.now.View.Node(j.peer())
+	if peer == nil {
+		return false
+	}
+	j.hasPeerLed = j.hasPeerLed || !peer.Replica // The bus may have yet to show a new primary as one.
+	return j.hasPeerLed && peer.Replica
 }
 
 // Withdraw fails the exports to shard that include any of slots and are not committed yet. That shard is about to be
@@ -210,11 +231,12 @@ func (js *Jobs) Withdraw(now Now, shard string, slots *slot.Set) []Action {
 	return js.take()
 }
 
-// Importing returns the slots of the imports that still have their connection.
+// Importing returns the slots of the imports whose outcome is still expected on their connection.
 func (js *Jobs) Importing() *slot.Set {
 	slots := new(slot.Set)
 	for _, j := range js.running {
-		if !j.Export && !j.Tracked {
+		isLate := j.State == FailoverRequested && j.deciding() && js.now.Ms.MsSince(j.heardMs) >= grantLateMs
+		if !j.Export && !j.Tracked && !isLate {
 			slots.Join(j.Slots)
 		}
 	}
