@@ -192,6 +192,10 @@ var testedElsewhere = map[string]sections{
 	"testenv/installed.TestSetup":                {"packages.md#without-a-package": 1},
 	"testenv/interop.TestMixedClusterMovesSlots": {"cluster.md#moving-slots": 1},
 	"testenv/e2e.TestHotKeysOfParallelReads":     {"monitoring.md#hot-keys": 1},
+	"testenv/ha.TestFrontPortFollowsAFleetToThreeShardsAndBack": {
+		"front-port-cluster.md#the-front-port-of-a-cluster":      1,
+		"front-port-cluster.md#from-one-fleet-to-several-shards": 0,
+	},
 	"testenv/ha.TestTwoSites": {
 		"sites.md#move-to-the-other-site": 3,
 		"sites.md#the-first-site-is-lost": 2,
