@@ -15,8 +15,6 @@ type Strict struct {
 	// Unsettled are the slots that this node can neither serve nor redirect, or nil. Commands on them wait, until the slot
 	// is also in Overdue; then they are refused.
 	Unsettled, Overdue *slot.Set
-	// LongOverdue takes the place of Overdue for the clients of a cluster's front port, which wait out a failover.
-	LongOverdue *slot.Set
 	// Prepared are the imported slots whose move is undecided, or nil. The source may have dropped their keys already, so
 	// no flush may delete them here.
 	Prepared *slot.Set
@@ -63,7 +61,7 @@ func (r *Router) routeStrict(c *engine.Call, n int, err error) engine.Verdict {
 		return engine.Proceed()
 	case c.Client.HasShardPorts() && r.server.States.Any(state.Replica): // The session is about to be handed over.
 		return engine.Pause()
-	case r.mayWait(c.Client, n, err):
+	case r.mayWait(n, err):
 		return engine.Pause().Owed(nil)
 	case errors.Is(err, errCrossSlot) || c.Client.KnowsCluster:
 	case r.server.States.Any(state.Replica) && r.server.States.Any(state.SoleShard):
@@ -80,18 +78,14 @@ func (r *Router) lacksData() bool {
 
 // mayWait reports whether a command on slot n should wait instead of getting err: this node can neither serve nor
 // redirect the slot, but that has not yet lasted too long (Strict.Overdue).
-func (r *Router) mayWait(cl *session.Client, n int, err error) bool {
-	overdue := r.strict.Overdue
-	if cl.HasShardPorts() {
-		overdue = r.strict.LongOverdue
-	}
-	switch {
+func (r *Router) mayWait(n int, err error) bool {
+	switch s := r.strict; {
 	case !errors.Is(err, errUnsettled) && !errors.Is(err, errSlotPrepared) && !errors.Is(err, errFlushPrepared):
 		return false
 	case n == NoSlot:
-		return overdue.Empty()
+		return s.Overdue.Empty()
 	default:
-		return !overdue.Has(n)
+		return !s.Overdue.Has(n)
 	}
 }
 

@@ -80,9 +80,8 @@ type Shard struct {
 	// expected is the shard that this server belongs to while it has no slot map, if it has been told.
 	expected shardlist.Identity
 
-	seen conditions
-	// unsettled and longUnsettled have the same slots, with settleMs and longSettleMs.
-	unsettled, longUnsettled unsettled
+	seen      conditions
+	unsettled unsettled
 	// syncOwed is set when a slot map change has reached the AOF and no fsync has been requested yet.
 	syncOwed bool
 	// meetMs is when tendReplicas next looks for replicas that the cluster bus does not know yet.
@@ -108,8 +107,6 @@ type conditions struct {
 // Open initializes a zero Shard. It must be called before the cluster node is opened.
 func (s *Shard) Open(o Options) {
 	s.Options = o
-	s.unsettled.graceMs = settleMs
-	s.longUnsettled.graceMs = longSettleMs
 	o.Engine.States.Set(state.Unsharded, true)
 	engine.Register[routing.Shard](o.Engine, s)
 	engine.Register[routing.MapHolder](o.Engine, s)
@@ -196,9 +193,6 @@ func (s *Shard) Step(nowMs clock.Instant) (nextMs clock.Instant) {
 	if s.unsettled.expire(nowMs) {
 		s.route()
 	}
-	if s.longUnsettled.expire(nowMs) {
-		s.route()
-	}
 	return nextMs
 }
 
@@ -248,9 +242,7 @@ func (s *Shard) Follow() {
 	s.Node.Poll()
 	s.Mover.Review()
 	s.seen.view = s.Router.View()
-	undecided := s.undecided()
-	s.unsettled.become(undecided, now.Ms)
-	s.longUnsettled.become(undecided, now.Ms)
+	s.unsettled.become(s.undecided(), now.Ms)
 	s.route()
 }
 

@@ -13,18 +13,12 @@ import (
 // It is below the read timeout of go-redis, after which that client would repeat a write.
 const settleMs = 2500
 
-// longSettleMs replaces settleMs for the clients of a cluster's front port. Those wait for a primary for 20 s with the
-// shipped settings, so they can also wait until the other end of a move has failed over.
-const longSettleMs = 20_000
-
 // unsettled tracks the slots that this node can neither serve nor redirect, and how long they have been in that state.
 type unsettled struct {
-	// graceMs is how long commands wait for such a slot.
-	graceMs int64
-	all     slot.Set
-	// overdue are the slots that this node could neither serve nor redirect for at least graceMs.
+	all slot.Set
+	// overdue are the slots that this node could neither serve nor redirect for at least settleMs.
 	overdue slot.Set
-	// waits holds the slots whose grace period has not ended yet, oldest first.
+	// waits holds the slots whose grace period (settleMs) has not ended yet, oldest first.
 	waits []wait
 }
 
@@ -41,7 +35,7 @@ func (u *unsettled) become(slots *slot.Set, nowMs clock.Instant) {
 	if *slots == u.all {
 		return
 	}
-	fresh := wait{*slots, nowMs.AddMs(u.graceMs)}
+	fresh := wait{*slots, nowMs + settleMs}
 	for i := range slots {
 		fresh.slots[i] &^= u.all[i]
 		u.overdue[i] &= slots[i]
@@ -85,8 +79,7 @@ func (s *Shard) undecided() *slot.Set {
 func (s *Shard) route() {
 	b := barrier.Of(&s.Engine.Parts)
 	r := routing.Strict{
-		Overdue: &s.unsettled.overdue, LongOverdue: &s.longUnsettled.overdue, Comparing: s.seen.comparing,
-		Misleads: b.Misleads, Fenced: b.Refuses,
+		Overdue: &s.unsettled.overdue, Comparing: s.seen.comparing, Misleads: b.Misleads, Fenced: b.Refuses,
 	}
 	if !s.unsettled.all.Empty() {
 		r.Unsettled = &s.unsettled.all

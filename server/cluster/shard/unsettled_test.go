@@ -8,7 +8,7 @@ import (
 )
 
 func TestEachSlotHasItsOwnDeadline(t *testing.T) {
-	u := unsettled{graceMs: settleMs}
+	var u unsettled
 	upTo := func(last int) *slot.Set { return slot.SetOf(slot.Range{Last: last}) }
 	u.become(upTo(0), clock.Start)
 	u.become(upTo(1), clock.Start+1000)
