@@ -82,6 +82,7 @@ func TestClusterBehindAFrontPortNeverChanges(t *testing.T) {
 	t.Parallel()
 	c := ha.StartStrictCluster(t, ha.Options{Shipped: true, NoFront: true}, 2)
 	s := startClusterFront(t, c.Shards[1], reservePorts(t))
+	says(t, s.at(1), "PONG", "PING")
 	picture := func() string {
 		return replyOf(s.at(0), "CLUSTER", "SLOTS") + replyOf(s.at(1), "CLUSTER", "NODES") +
 			replyOf(s.at(1), "CLUSTER", "MYID")
@@ -181,17 +182,21 @@ func TestShardWithoutAPortIsNeverNamed(t *testing.T) {
 	squatter, err := net.Listen("tcp", "127.0.0.1:"+strconv.Itoa(first+1))
 	noError(t, err)
 	s := startClusterFront(t, c.Shards[0], first, "--announce-host", "front.example")
+	testenv.Eventually(t, testenv.Patience, "the log names the port", func() bool {
+		return strings.Contains(s.Log(), strconv.Itoa(first+1)+": bind: address already in use")
+	})
 	all := fmt.Sprintf("[[0 %d [front.example %d ", slot.Count-1, first)
 	wantReply(t, s.at(0), all, "CLUSTER", "SLOTS")
 	replies := []string{replyOf(s.at(0), "GET", lowKey), replyOf(s.at(0), "GET", highKey)}
 	if !slices.ContainsFunc(replies, func(r string) bool { return strings.Contains(r, "SLOTDOWN The front port") }) {
 		t.Errorf("the keys of the two shards get %q", replies)
 	}
-	if !strings.Contains(s.Log(), strconv.Itoa(first+1)+": bind: address already in use") {
-		t.Errorf("the log does not name the port:\n%s", s.Log())
+	for _, whole := range [][]any{{"FLUSHALL"}, {"SCAN", 0}, {"KEYS", "*"}, {"DBSIZE"}, {"FUNCTION", "FLUSH"}} {
+		wantReply(t, s.at(0), "SLOTDOWN", whole...)
 	}
 	noError(t, squatter.Close())
 	says(t, s.at(0), fmt.Sprintf("front.example %d ", first+1), "CLUSTER", "SLOTS")
+	wantReply(t, s.at(0), "OK", "FLUSHALL")
 }
 
 func TestShardsKeepTheirPortsIfTheSentinelsLoseTheirLog(t *testing.T) {

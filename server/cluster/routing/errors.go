@@ -42,6 +42,7 @@ const (
 	errFlushPrepared = resp.Error("SLOTDOWN A slot move to this shard is being decided")
 	errSlotUnowned   = resp.Error("SLOTDOWN No known shard owns this slot")
 	errNoShardPort   = resp.Error("SLOTDOWN The front port has no open port for the shard that owns this slot: see its log")
+	errPartOfCluster = resp.Error("SLOTDOWN The front port has no open port for one of the shards: see its log")
 )
 
 // errRedirection builds a MOVED or ASK error. An IPv6 address gets no brackets, since clients split at the last colon.

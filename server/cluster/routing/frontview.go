@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"valkey/frontend/command"
 	"valkey/frontend/session"
 	"valkey/protocol/keep"
 	"valkey/protocol/mux"
@@ -43,6 +44,29 @@ func (f front) redirection(word string, slot int, to *topology.Node) error {
 		return errNoShardPort
 	}
 	return errRedirection(word, slot, f.Host, port)
+}
+
+// refuseForPart refuses a command without keys that is about all of them, such as FLUSHALL or SCAN, while the caller's
+// front port lacks the port of a shard with slots. A library sends it to each node that it is shown, and would take the
+// replies for those of the whole cluster.
+func (r *Router) refuseForPart(c *engine.Call) error {
+	if !c.Client.HasShardPorts() || c.Queueing() || !concernsData(c) {
+		return nil
+	}
+	f := r.frontOf(c.Client)
+	if slices.ContainsFunc(r.view.Runs, func(run topology.Run) bool { return f.portOf(run.Owner.ShardID) == 0 }) {
+		return errPartOfCluster
+	}
+	return nil
+}
+
+func concernsData(c *engine.Call) bool {
+	for cmd := range c.Commands {
+		if cmd.Flags.Has(command.Write) || cmd.Categories&command.CategoryKeyspace != 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // ViewOf returns the cluster as the caller of c is to see it. The server must be a cluster node.

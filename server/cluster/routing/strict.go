@@ -52,6 +52,8 @@ func (r *Router) routeStrict(c *engine.Call, n int, err error) engine.Verdict {
 	}
 	if n != NoSlot {
 		err = r.routeTo(n, c)
+	} else if err == nil {
+		err = r.refuseForPart(c)
 	}
 	if err == nil && (n == NoSlot || r.strict.Prepared != nil) {
 		n, err = NoSlot, r.routeKeyless(c)
