@@ -9,7 +9,6 @@ import (
 	"valkey/frontend/command"
 	"valkey/frontend/session"
 	"valkey/protocol/checkin"
-	"valkey/protocol/shardlist"
 	"valkey/sentinel/frontports"
 	"valkey/sentinel/monitor"
 )
@@ -65,14 +64,14 @@ func frontPorts(c *call) error {
 		return errNoSuchPrimary
 	}
 	c.Reply.Array(len(all))
-	shards := c.s.shardPorts.of(string(c.Argv[2]))
+	shards, agreed := c.s.monitor.ShardsWith(string(c.Argv[2])), c.s.shardPorts.of(string(c.Argv[2]))
 	for i := range all {
-		writeRecord(c.Reply, frontRecord(&all[i], shards, c.s.now()))
+		writeRecord(c.Reply, frontRecord(&all[i], all[i].UnservedShards(shards, agreed), c.s.now()))
 	}
 	return nil
 }
 
-func frontRecord(p *frontports.Port, shards *shardlist.Ports, now time.Duration) []monitor.Field {
+func frontRecord(p *frontports.Port, unservedShards []string, now time.Duration) []monitor.Field {
 	id, reachedAgo := "", ""
 	if p.ReachedAt != 0 {
 		reachedAgo = strconv.FormatInt((now - p.ReachedAt).Milliseconds(), 10)
@@ -98,6 +97,6 @@ func frontRecord(p *frontports.Port, shards *shardlist.Ports, now time.Duration)
 		{Name: "has-served", Value: yesNo(p.HasServed || p.Clients > 0)},
 		{Name: "has-anonymous", Value: yesNo(p.HasAnonymous)},
 		{Name: "cluster", Value: yesNo(p.Cluster != nil)},
-		{Name: "unserved-shards", Value: strings.Join(p.UnservedShards(shards), " ")},
+		{Name: "unserved-shards", Value: strings.Join(unservedShards, " ")},
 	}
 }

@@ -81,19 +81,26 @@ func (p *Port) Text() string {
 	return text
 }
 
-// UnservedShards returns the names of the shards that p would not serve now, if it is a cluster's front port. One that
-// reaches no sentinel may be such a port, and may know none of them. shards is the agreed list, or nil.
-func (p *Port) UnservedShards(shards *shardlist.Ports) (names []string) {
-	isStranded := p.Trouble == warning.FrontStranded
-	if shards == nil || p.Cluster == nil && !isStranded {
+// UnservedShards returns the names of those shards that p would not serve now, if it is a cluster's front port. One that
+// reaches no sentinel may be such a port, and may know none of them. agreed may be nil, or lack a new shard.
+func (p *Port) UnservedShards(shards []shardlist.Named, agreed *shardlist.Ports) (names []string) {
+	if p.Cluster == nil && (agreed == nil || p.Trouble != warning.FrontStranded) {
 		return nil
 	}
-	for i, s := range shards.Shards {
-		if s.ID != "" && (isStranded || p.Cluster.Version < shards.Version || slices.Contains(p.Cluster.Unserved, uint16(i))) {
+	for _, s := range shards {
+		if !p.serves(s, agreed) {
 			names = append(names, s.Name)
 		}
 	}
 	return names
+}
+
+func (p *Port) serves(shard shardlist.Named, agreed *shardlist.Ports) bool {
+	if p.Cluster == nil || agreed == nil || p.Cluster.Version < agreed.Version {
+		return false
+	}
+	place := slices.IndexFunc(agreed.Shards, func(s shardlist.Named) bool { return s.ID == shard.ID })
+	return place >= 0 && !slices.Contains(p.Cluster.Unserved, uint16(place))
 }
 
 func list(words []string) string { return warning.List(words, ", ", strings.Clone) }

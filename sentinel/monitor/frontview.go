@@ -68,6 +68,20 @@ func (m *Monitor) ShardOf(name string) (shard shardlist.Identity, isKnown bool) 
 	return shard, primary.InfoAt != 0 && !primary.Loading && primary.Profile.Shard.StandsAlone()
 }
 
+// ShardsWith returns the watched shards of the cluster that the named primary is one of, or none.
+func (m *Monitor) ShardsWith(name string) (shards []shardlist.Named) {
+	own, _ := m.ShardOf(name)
+	if own.ID == "" {
+		return nil
+	}
+	for _, w := range m.inOrder() {
+		if s := w.fleet.Shard(); s != nil && s.Cluster == own.Cluster() {
+			shards = append(shards, shardlist.Named{ID: s.ID, Name: w.fleet.Name})
+		}
+	}
+	return shards
+}
+
 // SlotsOf returns the slots that a shard was last seen to own.
 func (m *Monitor) SlotsOf(name string) *slot.Set {
 	if w := m.watches[name]; w != nil && w.fleet.Shard() != nil {
