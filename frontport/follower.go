@@ -82,6 +82,8 @@ type dialogue struct {
 	shardID string
 	// shards is the sentinel's last list of a cluster's ports, or nil.
 	shards *shardlist.Ports
+	// standIn is zero unless the leader is to ask about that shard, in place of the first.
+	standIn shardlist.Named
 	// shardsRefusal says why there is none, if the port needs one.
 	shardsRefusal string
 	// asking is set while a polling round or a check-in awaits its replies.
@@ -456,8 +458,9 @@ func (f *follower) setTimeouts(fleet core.Fleet) {
 // conclude ends a polling round, whose last query returned address. The sentinel's view is updated only if the first
 // query returned the same address.
 func (f *follower) conclude(s *source, address string) {
+	isOutdated, wasStandIn := s.asked != f.targetAt(s), s.standIn != shardlist.Named{}
 	switch s.asking = false; {
-	case s.asked != f.targetAt(s):
+	case isOutdated, f.findStandIn(s):
 		s.again = true
 	case s.refusal != "":
 		f.note(s, s.refusal)
@@ -473,7 +476,7 @@ func (f *follower) conclude(s *source, address string) {
 			f.logAnswer(s.Address, address)
 		}
 		f.publishContact()
-		if !s.isPolled {
+		if !s.isPolled && !wasStandIn { // After a stand-in, the next tick asks about the first shard again.
 			f.checkIn(s)
 		}
 	default:
@@ -492,11 +495,10 @@ func (f *follower) publish(ctx context.Context) {
 		old = &route{end: func() {}}
 	}
 	next.primary = f.tracker.Primary()
-	if f.isLeader() && f.shards.List() == nil {
-		next.primary = ""
-	}
 	if next.primary == "" {
 		next.why = f.tracker.Troubles()
+	} else if next.why = f.lacksShard(); next.why != "" {
+		next.primary = ""
 	}
 	if next.primary == old.primary && next.why == old.why {
 		return

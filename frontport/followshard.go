@@ -2,6 +2,7 @@ package frontport
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"valkey/protocol/shardlist"
@@ -17,9 +18,38 @@ func (f *follower) isLeader() bool { return f.port.cluster != nil && f.port.dist
 func (f *follower) targetAt(s *source) shardlist.Named {
 	target := f.shard
 	if f.isLeader() {
-		target = f.shards.FirstAt(s.shards, s.roster.Group)
+		target = cmp.Or(s.standIn, f.shards.FirstAt(s.shards, s.roster.Group))
 	}
 	return cmp.Or(target, shardlist.Named{Name: f.options.Name})
+}
+
+// findStandIn picks the next shard of the list of s, if s does not watch the one that it was asked about. An answer
+// about any shard makes that list count, so the other ports open even if the sentinels have forgotten the first shard.
+func (f *follower) findStandIn(s *source) (isFound bool) {
+	s.standIn = shardlist.Named{}
+	if s.shards == nil || !strings.Contains(s.refusal, "No such master") {
+		return false
+	}
+	for _, shard := range s.shards.Shards[slices.Index(s.shards.Shards, s.asked)+1:] {
+		if shard != (shardlist.Named{}) {
+			s.standIn = shard
+			return true
+		}
+	}
+	return false
+}
+
+// lacksShard returns why the leader must not use the tracker's primary, which may be another shard's, or "".
+func (f *follower) lacksShard() string {
+	switch {
+	case !f.isLeader():
+		return ""
+	case f.shards.List() == nil:
+		return f.tracker.Troubles()
+	case f.routed.Load() == nil && !f.tracker.HasWanted():
+		return "no sentinel in reach watches the shard " + f.shard.Name
+	}
+	return ""
 }
 
 func (f *follower) askForShards(s *source) {

@@ -262,3 +262,26 @@ func TestOlderServersAreReportedForBypassingTheFrontPort(t *testing.T) {
 	says(t, c.Shards[0].Sentinels[0], "[front-bypassed]", "SENTINEL", "CKQUORUM", ha.Name)
 	loads.verifyReplies(t)
 }
+
+func TestFrontPortStartsBesideAForgottenShard(t *testing.T) {
+	t.Parallel()
+	c := ha.StartStrictCluster(t, ha.Options{}, 2)
+	running := startClusterFront(t, c.Shards[0], reservePorts(t))
+	says(t, running.at(1), "PONG", "PING")
+	forgotten, other := c.Shards[0], c.Shards[1]
+	if replyOf(running.at(0), "GET", lowKey) != "<nil>" {
+		forgotten, other = other, forgotten
+	}
+	wanted := []string{replyOf(running.at(0), "CLUSTER", "MYID"), replyOf(running.at(1), "CLUSTER", "MYID")}
+	for _, n := range forgotten.Sentinels {
+		says(t, n, "OK", "SENTINEL", "REMOVE", forgotten.Name())
+	}
+
+	first := reservePorts(t)
+	options := []string{"--keep-sessions", "--cluster", "--name", other.Name(), "--wait-milliseconds", "500"}
+	s := &clusterFront{service: newService(t, other, strconv.Itoa(first), options...), first: first}
+	s.spawn()
+	says(t, s.at(1), wanted[1], "CLUSTER", "MYID")
+	wantReply(t, s.at(0), "no sentinel in reach watches the shard "+forgotten.Name(), "PING")
+	wantReply(t, running.at(0), wanted[0], "CLUSTER", "MYID")
+}
