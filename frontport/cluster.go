@@ -277,7 +277,7 @@ func (c *cluster) describe(list *shardlist.Ports) *checkin.Cluster {
 	report := &checkin.Cluster{Version: list.Version}
 	for distance, shard := range list.Shards {
 		p := c.places[distance]
-		if hasShard(list, distance) && (!p.isOpen || c.phase != released && !p.port.reaches(shard)) {
+		if hasShard(list, distance) && (!p.isOpen || c.phase != released && !p.port.serves(shard)) {
 			report.Unserved = append(report.Unserved, uint16(distance))
 		}
 	}

@@ -14,7 +14,6 @@ import (
 	"valkey/frontend/resp"
 	"valkey/frontend/web"
 	"valkey/frontport/core"
-	"valkey/protocol/shardlist"
 )
 
 // Options are a front port's settings.
@@ -191,13 +190,6 @@ func (f *port) maxClients() int64 {
 		return f.cluster.maxClients.Load()
 	}
 	return int64(f.options.MaxClients)
-}
-
-// reaches reports whether the port leads to the primary of a shard, and that has answered its last probe.
-func (f *port) reaches(shard shardlist.Named) bool {
-	routed := f.follower.routed.Load()
-	_, isReached := f.prober.reachedServers()[f.follower.route.Load().primary]
-	return routed != nil && *routed == shard && isReached
 }
 
 func (f *port) wakeLoops() {

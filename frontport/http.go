@@ -70,11 +70,7 @@ func (s *service) contact() *discovery.Contact {
 
 // servingShards returns the ports that have a shard or fleet of their own.
 func (s *service) servingShards() []*port {
-	if s.cluster == nil || s.cluster.list.Load() == nil {
-		return s.ports()
-	}
-	list := s.cluster.list.Load()
-	return slices.DeleteFunc(slices.Clone(s.ports()), func(f *port) bool { return !hasShard(list, f.distance) })
+	return slices.DeleteFunc(slices.Clone(s.ports()), (*port).isVacant)
 }
 
 // readiness fails for /accepting if any shard does, and for /ready only if all do. A load balancer would otherwise close

@@ -14,7 +14,7 @@ import (
 func (t *reshaping) checkFrontPorts(source, target *strictShard) error {
 	for _, p := range t.unserving(source, target) {
 		if !t.opts.skips(p.IP) {
-			return fmt.Errorf("%s: see its log, and free the port or open the network. To go on all the same, add --skip %s",
+			return fmt.Errorf("%s: its log has the cause. To go on all the same, add --skip %s",
 				t.describeUnserving(p, target), p.IP)
 		}
 	}

@@ -78,6 +78,9 @@ func (p *Port) Text() string {
 	if p.Cluster != nil && p.Cluster.IsClosed {
 		text += ", and cannot open this port"
 	}
+	if p.Cluster != nil && p.Cluster.IsBypassed {
+		text += ", and finds the primary too old for --cluster"
+	}
 	return text
 }
 

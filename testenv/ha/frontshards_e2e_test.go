@@ -169,6 +169,10 @@ func TestFrontPortFollowsAFleetToThreeShardsAndBack(t *testing.T) {
 	noError(t, op.Kill(syscall.SIGKILL, op.Servers...))
 	loads.awaitRound(t)
 	early.play("PING => PONG")
+	listed := replyOf(op.Sentinels[0], "SENTINEL", "FRONT-PORTS", "two")
+	if strings.Contains(listed, fmt.Sprint("port ", s.first)) || !strings.Contains(listed, fmt.Sprint("port ", s.first+1)) {
+		t.Errorf("the second shard has the ports %s", listed)
+	}
 	loads.verifyReplies(t)
 
 	// Another machine has only the name of the removed shard.
@@ -256,10 +260,11 @@ func TestOlderServersAreReportedForBypassingTheFrontPort(t *testing.T) {
 	noError(t, err)
 	c := ha.StartStrictCluster(t, ha.Options{Servers: release}, 2)
 	s := startClusterFront(t, c.Shards[0], reservePorts(t))
+	says(t, c.Shards[0].Sentinels[0], "[front-bypassed]", "SENTINEL", "CKQUORUM", ha.Name)
+	op := &operator{Fleet: c.Shards[0], t: t, cli: testenv.Ours.Tool(t, "valkey-cli")}
+	op.fails("too old for --cluster", "shard", "remove", ha.Name, "--timeout", "3")
 	loads := s.startLoads()
 	loads.awaitRound(t)
-	says(t, s.at(1), "PONG", "PING")
-	says(t, c.Shards[0].Sentinels[0], "[front-bypassed]", "SENTINEL", "CKQUORUM", ha.Name)
 	loads.verifyReplies(t)
 }
 
