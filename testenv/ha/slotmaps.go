@@ -128,11 +128,11 @@ func servesSlots(primary *Node, owners []*Node) error {
 	return nil
 }
 
-// Directs returns an error unless the CLUSTER SLOTS of server n directs every slot to its primary in owners.
-func Directs(n *Node, owners []*Node) error {
+// Directions returns the address to which the CLUSTER SLOTS of server n directs each slot, or "" for none.
+func Directions(n *Node) ([]string, error) {
 	v, err := Ask(n, askMax, "CLUSTER", "SLOTS")
 	if err != nil {
-		return fmt.Errorf("CLUSTER SLOTS on %s: %w", n.Name, err)
+		return nil, fmt.Errorf("CLUSTER SLOTS on %s: %w", n.Name, err)
 	}
 	told := make([]string, slot.Count)
 	rows, _ := v.([]any)
@@ -141,12 +141,21 @@ func Directs(n *Node, owners []*Node) error {
 		var host, port string
 		_, err := fmt.Sscanf(fmt.Sprint(row), "[%d %d [%s %s", &first, &last, &host, &port)
 		if err != nil || first < 0 || last >= slot.Count {
-			return fmt.Errorf("CLUSTER SLOTS on %s has the row %v", n.Name, row)
+			return nil, fmt.Errorf("CLUSTER SLOTS on %s has the row %v", n.Name, row)
 		}
 		addr := net.JoinHostPort(host, port)
 		for number := first; number <= last; number++ {
 			told[number] = addr
 		}
+	}
+	return told, nil
+}
+
+// Directs returns an error unless the CLUSTER SLOTS of server n directs every slot to its primary in owners.
+func Directs(n *Node, owners []*Node) error {
+	told, err := Directions(n)
+	if err != nil {
+		return err
 	}
 	for number, owner := range owners {
 		if told[number] != owner.Addr {

@@ -43,7 +43,9 @@ type Files struct {
 	FrontOptions []string
 	// RecoveryTime is the longest pause that the option promises.
 	RecoveryTime time.Duration
-	// Wait is how long a front port then lets a client wait for a primary.
+	// DownAfter is how long a primary may be silent without that option.
+	DownAfter time.Duration
+	// Wait is how long a front port with that option lets a client wait for a primary.
 	Wait time.Duration
 
 	// timeouts and recovery are a sentinel's lines about the primary sampleName.
@@ -84,6 +86,7 @@ func Read(root string) (Files, error) {
 	recoveryTime, err1 := time.ParseDuration(milliseconds + "ms")
 	detection, err2 := time.ParseDuration(downAfter + "ms")
 	f.RecoveryTime = recoveryTime
+	f.DownAfter = detection
 	f.Wait = detection + recoveriesInWait*recoveryTime
 	return f, errors.Join(err1, err2)
 }
