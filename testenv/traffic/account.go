@@ -45,12 +45,20 @@ func (a *Account) Begin() (call int) {
 func (a *Account) Counted(value int) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	call := len(a.starts)
-	least, most := a.counter+1, a.counter+call-a.served
-	a.outcome.Lost += max(least-value, 0)
-	a.outcome.Doubled += max(value-most, 0)
+	a.outcome.Lost += max(a.counter+1-value, 0)
+	a.outcome.Doubled += max(value-a.counterMax(), 0)
 	a.counter = value
-	a.serve(call)
+	a.serve(len(a.starts))
+}
+
+// counterMax is the counter's value if each call without a reply has run once.
+func (a *Account) counterMax() int { return a.counter + len(a.starts) - a.served }
+
+// audit returns what is wrong with the value that the servers have for the counter in the end.
+func (a *Account) audit(value int) Outcome {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return Outcome{Lost: max(a.counter-value, 0), Doubled: max(value-a.counterMax(), 0)}
 }
 
 // Replaced records the reply to the current call, which has written its number over the value old, or over none if

@@ -1,8 +1,9 @@
 // Package traffic has the clients of every harness, and the account of their errors, losses, doubles and pauses.
 //
 // An [Application] runs clients on go-redis, which the harness has pointed at a front port or at the sentinels. Each
-// client has an [Account], and [Application.Settle] turns those into outcomes. A [Writer] is for checks of a copy of
-// the data. Package history has the checks that need the order of all requests.
+// client has an [Account], and [Application.Settle] turns those into outcomes. The clients of a cluster run on any
+// [Library]. A [Writer] is for checks of a copy of the data. Package history has the checks that need the order of all
+// requests.
 package traffic
 
 import (
@@ -32,6 +33,7 @@ type Application struct {
 	cancel   context.CancelFunc
 	running  sync.WaitGroup
 	accounts []*Account
+	counters []counter
 }
 
 // NewApplication returns an application without clients. Those run until Stop, or until ctx ends.
@@ -49,11 +51,16 @@ func (a *Application) Stop() {
 // Open adds the account of a client. Stop closes its connections, which ends the calls that are blocked.
 func (a *Application) Open(client string, connections ...io.Closer) *Account {
 	for _, c := range connections {
-		context.AfterFunc(a.ctx, func() { _ = c.Close() }) // Several clients may share one.
+		a.CloseAtStop(c)
 	}
 	account := NewAccount(client)
 	a.accounts = append(a.accounts, account)
 	return account
+}
+
+// CloseAtStop makes Stop close a connection.
+func (a *Application) CloseAtStop(connection io.Closer) {
+	context.AfterFunc(a.ctx, func() { _ = connection.Close() }) // Several clients may share one.
 }
 
 // Repeat takes a step again and again until Stop, and records its errors.

@@ -31,15 +31,24 @@ type RedisPy struct {
 	askedAt atomic.Pointer[time.Time]
 }
 
-// StartRedisPy runs Python with args. The function start decides on which host.
-func StartRedisPy(start func(*exec.Cmd) error, args ...string) (*RedisPy, error) {
+// FindRedisPy returns a Python that has the library, or [ErrNoRedisPy].
+func FindRedisPy() (string, error) {
 	pythons := []string{"python3", python}
 	hasLibrary := func(python string) bool { return exec.Command(python, "-c", "import redis.cluster").Run() == nil }
 	i := slices.IndexFunc(pythons, hasLibrary)
 	if i < 0 {
-		return nil, ErrNoRedisPy
+		return "", ErrNoRedisPy
 	}
-	cmd := exec.Command(pythons[i], args...)
+	return pythons[i], nil
+}
+
+// StartRedisPy runs Python with args. The function start decides on which host.
+func StartRedisPy(start func(*exec.Cmd) error, args ...string) (*RedisPy, error) {
+	program, err := FindRedisPy()
+	if err != nil {
+		return nil, err
+	}
+	cmd := exec.Command(program, args...)
 	cmd.Stderr = os.Stderr
 	in, err1 := cmd.StdinPipe()
 	out, err2 := cmd.StdoutPipe()
