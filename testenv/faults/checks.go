@@ -24,6 +24,9 @@ type check struct {
 }
 
 func (s *site) checks() []check {
+	if s.isStockCluster() {
+		return []check{{"CLUSTER INFO", s.checkSlots}}
+	}
 	checks := []check{{"CKQUORUM", s.checkQuorum}}
 	if !s.subject.isStock() {
 		checks = append(checks, check{"status", s.checkStatus})
@@ -39,9 +42,12 @@ func (s *site) checkQuorum(context.Context) error {
 	return err
 }
 
-func (s *site) checkStatus(ctx context.Context) error {
+func (s *site) checkStatus(ctx context.Context) error { return s.task(ctx, "status", "--check") }
+
+// task runs a task of valkey-cli at the desk.
+func (s *site) task(ctx context.Context, words ...string) error {
 	args := slices.Concat(s.application.front.Wrapper, // The wrapper gives it the name servers.
-		[]string{s.subject.program("cli"), "--sentinel", strings.Join(s.view.SentinelAddrs(), ","), "status", "--check"})
+		[]string{s.subject.program("cli"), "--sentinel", strings.Join(s.view.SentinelAddrs(), ",")}, words)
 	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
 	cmd.Env = append(os.Environ(), "VALKEYCLI_AUTH="+password)
 	_, err := s.desk.Output(cmd)

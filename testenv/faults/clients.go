@@ -60,6 +60,9 @@ var (
 
 // startClients returns when all are served. The caller must stop the application even after an error.
 func (s *site) startClients(ctx context.Context) (*traffic.Application, error) {
+	if s.cell.place.hasShards() {
+		return s.startShardClients(ctx)
+	}
 	a := traffic.NewApplication(ctx, quickPace)
 	a.ArrivalMax = arrivalMax
 	for _, m := range []*machine{s.application, s.producers} {

@@ -83,7 +83,7 @@ func possibleFindings() (all []finding) {
 			all = append(all, finding{who: who, harm: h})
 		}
 	}
-	for _, client := range clientNames {
+	for _, client := range slices.Concat(clientNames, shardClientNames()) {
 		add(client, lost, doubled, failed, paused)
 	}
 	for _, client := range roamerNames {
@@ -165,6 +165,8 @@ func sortTraces(c cell, all []string) (traces, collectorCrashes []string) {
 
 func (j judge) promised(c cell, o traffic.Outcome) allowance {
 	switch {
+	case c.place.hasShards():
+		return j.promisedWithShards(c, o)
 	case o.Client == sentinelAware: // Its library repeats commands without telling.
 		return allowance{doubled: unlimited, errors: unlimited, pause: unlimited}
 	case c.isOnlyAPause() && o.Client == expiries:

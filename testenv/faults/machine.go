@@ -6,18 +6,23 @@ import (
 	"valkey/testenv/lab"
 )
 
-// machine has a disk, a sentinel and a server, which a tie-breaker lacks. Or else it runs applications, with a front
-// port unless the fleet is stock.
+// machine has a disk, a sentinel and a server, which a tie-breaker lacks. A cluster of stock has no sentinels. Or else
+// the machine runs applications, with a front port unless the fleet is stock.
 type machine struct {
 	*lab.Host
 	disk                    *lab.Disk
 	server, sentinel, front *lab.Service
+	// further has the servers of the shards after the first.
+	further []*lab.Service
 	// archiver is nil without -archive.
 	archiver *lab.Service
 }
 
+// servers returns one for each shard. The machine must have a server.
+func (m *machine) servers() []*lab.Service { return append([]*lab.Service{m.server}, m.further...) }
+
 func (m *machine) services() []*lab.Service {
-	all := []*lab.Service{m.server, m.sentinel, m.front, m.archiver}
+	all := append([]*lab.Service{m.server, m.sentinel, m.front, m.archiver}, m.further...)
 	return slices.DeleteFunc(all, func(s *lab.Service) bool { return s == nil })
 }
 
@@ -33,7 +38,7 @@ func (m *machine) kill() {
 // over, so that its return cannot be what restores service.
 func (m *machine) supervise() error {
 	return lab.Each(m.services(), func(s *lab.Service) error {
-		if s == m.server || !s.Wanted() {
+		if slices.Contains(m.servers(), s) || !s.Wanted() {
 			return nil
 		}
 		return s.Start()

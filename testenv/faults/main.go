@@ -1,8 +1,9 @@
 // Faults tries the shipped fleet under every single fault, beside stock Valkey and the last release. README.md has the
 // table and its rules.
 //
-// table.go, scenarios.go and pair.go list the cells, and strikes.go their faults. trial.go runs one cell on the
-// machines of site.go, under the clients of clients.go, roamers.go and crowd.go. judge.go and contract.go find what is
+// table.go, scenarios.go, pair.go and shards.go list the cells, and strikes.go their faults. trial.go runs one cell on
+// the machines of site.go, under the clients of clients.go, roamers.go and crowd.go. With three shards, cluster.go
+// forms those, shardclients.go has their clients, and moves.go moves their slots. judge.go and contract.go find what is
 // wrong with a result, and verdict.go decides about the cell.
 package main
 
@@ -26,6 +27,7 @@ import (
 	"valkey/testenv/lab"
 	"valkey/testenv/part"
 	"valkey/testenv/shipped"
+	"valkey/testenv/traffic"
 )
 
 // sitesPerCore leaves half of each core idle. Stock's sites need far less, and have a limit of their own.
@@ -68,6 +70,11 @@ func run(ctx context.Context, o options) error {
 	case o.parallel < 1:
 		return errors.New("-parallel must be positive")
 	}
+	hasShards := func(c cell) bool { return c.place.hasShards() }
+	if (o.full || o.archive) && slices.ContainsFunc(cells, hasShards) {
+		fmt.Fprintln(os.Stdout, "!!! SKIPPED the cells with shards, which have neither -full nor -archive")
+		cells = slices.DeleteFunc(cells, hasShards)
+	}
 	cells = part.Take(o.share, os.Stdout, "cells of the table of faults", cells)
 	if o.list {
 		for _, c := range cells {
@@ -78,7 +85,11 @@ func run(ctx context.Context, o options) error {
 	if o.dir, err = filepath.Abs(filepath.Join(o.dir, time.Now().UTC().Format("20060102-150405.000"))); err != nil {
 		return err
 	}
-	e, err := newExaminer(ctx, o)
+	python, err := traffic.FindRedisPy()
+	if err != nil && slices.ContainsFunc(cells, hasShards) {
+		fmt.Fprintln(os.Stdout, "!!! SKIPPED a library in the cells with shards:", err)
+	}
+	e, err := newExaminer(ctx, o, python)
 	if err != nil {
 		return err
 	}
@@ -98,17 +109,17 @@ func run(ctx context.Context, o options) error {
 		conclude(os.Stdout, o, verdicts), err)
 }
 
-func newExaminer(ctx context.Context, o options) (examiner, error) {
+func newExaminer(ctx context.Context, o options, python string) (examiner, error) {
 	files, err1 := shipped.Current()
 	known, err2 := parseKnown(knownText)
 	e := examiner{judge: judge{files.RecoveryTime, files.Wait}, known: known, references: map[string]source{}}
 	if err := errors.Join(err1, err2); err != nil {
 		return e, err
 	}
-	ownSites, stockSites := make(chan struct{}, o.parallel), make(chan struct{}, o.parallel*3/2)
+	ownSites, stockSites := newRoom(o.parallel), newRoom(o.parallel*3/2)
 	for _, given := range []struct {
 		name, folder, variable string
-		sites                  chan struct{}
+		sites                  *room
 	}{
 		{ours, o.bin, "FOLDER", ownSites}, {threeCopies, o.bin, "FOLDER", ownSites},
 		{stock, o.valkey, "VALKEY", stockSites}, {lastRelease, o.from, "FROM", ownSites},
@@ -125,6 +136,7 @@ func newExaminer(ctx context.Context, o options) (examiner, error) {
 		if o.full {
 			s.isFull, s.server = true, s.server+ballastLines
 		}
+		s.python = python
 		s.isArchived = o.archive && given.name == ours
 		results, err := newRunner(s, o, given.sites)
 		if err != nil {

@@ -24,12 +24,12 @@ var inThePair = []place{pairPrimary, pairReplica, pairLeader, tieBreaker}
 
 func (p place) isInPair() bool { return slices.Contains(inThePair, p) }
 
-// ofThree returns the place that stands for p in a fleet of three servers.
+// ofThree returns the place that stands for p in a single fleet of three servers.
 func (p place) ofThree() place {
 	if i := slices.Index(inThePair, p); i >= 0 {
 		return []place{primary, replica, leader, leader}[i]
 	}
-	return p
+	return p.ofOneShard()
 }
 
 // allPlaces returns the fault's places, and those of the pair that they stand for.

@@ -39,6 +39,9 @@ func (v verdict) summary(subject string) string {
 	text := fmt.Sprintf("pause %.2f s (%s), %d errors, %d lost, %d doubled; %d failovers; %s; noticed by %s",
 		sum.Pause.Seconds(), sum.Client, len(sum.Errors), sum.Lost, sum.Doubled, r.Failovers, whole,
 		cmp.Or(strings.Join(r.Noticed, " and "), "nothing"))
+	if v.cell.place.keepsMoving() {
+		text += fmt.Sprintf("; %d moves", r.Moves)
+	}
 	if len(r.Roamers) > 0 {
 		sum := traffic.Sum(r.Roamers...)
 		text += fmt.Sprintf("; roamers: pause %.2f s (%s), %d errors, %d lost, %d doubled, %d late",

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"sync"
 )
 
 // trialSources are the files that decide what a trial does. Those that only judge or report it are not among them.
@@ -17,7 +18,9 @@ var trialSources = []string{
 	"testenv/faults/machine.go", "testenv/faults/site.go", "testenv/faults/start.go", "testenv/faults/strikes.go",
 	"testenv/faults/table.go", "testenv/faults/trial.go", "testenv/faults/ballast.go", "testenv/faults/archive.go",
 	"testenv/faults/journal.go", "testenv/faults/scenarios.go", "testenv/faults/roamers.go", "testenv/faults/crowd.go",
-	"testenv/faults/cost.go", "testenv/faults/traces.go", "testenv/faults/pair.go",
+	"testenv/faults/cost.go", "testenv/faults/traces.go", "testenv/faults/pair.go", "testenv/faults/cluster.go",
+	"testenv/faults/moves.go", "testenv/faults/shardclients.go", "testenv/faults/goredis.go",
+	"testenv/faults/valkeygo.go", "testenv/faults/redispy.go", "testenv/faults/testdata/*.py",
 }
 
 // runner tries one subject, and caches the results for as long as its programs, its settings and the trials stay the
@@ -28,11 +31,42 @@ type runner struct {
 	dir, logs string
 	// reuse is false if every result is to be measured again.
 	reuse bool
-	// sites has an element for each trial that runs.
-	sites chan struct{}
+	sites *room
 }
 
-func newRunner(s subject, o options, sites chan struct{}) (*runner, error) {
+// room limits the trials that run at once.
+type room struct {
+	// door keeps two trials from each holding a part of what they need.
+	door  sync.Mutex
+	taken chan struct{}
+}
+
+func newRoom(places int) *room { return &room{taken: make(chan struct{}, places)} }
+
+// enter waits for some places, or for all if there are fewer.
+func (r *room) enter(places int) (leave func()) {
+	r.door.Lock()
+	defer r.door.Unlock()
+	places = min(places, cap(r.taken))
+	for range places {
+		r.taken <- struct{}{}
+	}
+	return func() {
+		for range places {
+			<-r.taken
+		}
+	}
+}
+
+// placesFor counts three shards of ours as two fleets.
+func (s subject) placesFor(c cell) int {
+	if c.place.hasShards() && !s.isStock() {
+		return 2
+	}
+	return 1
+}
+
+func newRunner(s subject, o options, sites *room) (*runner, error) {
 	// A program may be a script that starts another.
 	version, err := exec.Command(s.program("server"), "--version").Output()
 	if err != nil {
@@ -53,7 +87,7 @@ func newRunner(s subject, o options, sites chan struct{}) (*runner, error) {
 		files = append(files, matches...)
 	}
 	digest := sha256.New()
-	fmt.Fprint(digest, version, s.server, s.sentinel, s.frontOptions)
+	fmt.Fprint(digest, version, s.server, s.sentinel, s.frontOptions, s.node, s.python)
 	for _, file := range files {
 		data, err := os.ReadFile(file)
 		if err != nil {
@@ -73,8 +107,8 @@ func (k *runner) trial(ctx context.Context, c cell, round int) (r result, err er
 		return r, nil
 	}
 	dir := filepath.Join(k.logs, c.fileName(), fmt.Sprint(k.name, "-", round))
-	k.sites <- struct{}{}
-	defer func() { <-k.sites }()
+	leave := k.sites.enter(k.placesFor(c))
+	defer leave()
 	if ctx.Err() != nil {
 		return r, ctx.Err()
 	}

@@ -43,7 +43,10 @@ type site struct {
 	desk *lab.Host
 	// names is empty unless the fleet goes by name.
 	names lab.NameServers
-	view  ha.Fleet
+	// view is the fleet, or the first shard of a cluster. cluster has all shards, and tags a hash tag for each.
+	view    ha.Fleet
+	cluster ha.StrictCluster
+	tags    []string
 	// primaryAt is the index in fleet of the machine that had the primary before the latest strike.
 	primaryAt atomic.Int32
 	// struck has the machines of all strikes so far.
@@ -88,6 +91,7 @@ func (s *site) build(dir string) (err error) {
 	for _, h := range hosts[3:] {
 		s.view.Sentinels = append(s.view.Sentinels, s.node(h, sentinelPort))
 	}
+	s.cluster = s.describeShards()
 	if err := s.mountImages(filepath.Join(dir, "images")); err != nil {
 		return err
 	}
@@ -143,42 +147,66 @@ func (s *site) node(h *lab.Host, port int) *ha.Node {
 	}
 }
 
-// install puts a sentinel and any server on one disk. Their logs lie elsewhere, so that they survive its faults.
-func (s *site) install(m *machine) error {
+// install puts a sentinel and any servers on one disk. Their logs lie elsewhere, so that they survive its faults.
+func (s *site) install(m *machine) (err error) {
 	m.disk = &lab.Disk{Dir: m.Path("disk"), Image: filepath.Join(s.images, m.Name)}
 	if err := m.disk.Format(diskBytes); err != nil {
 		return err
 	}
 	s.cleanups = append(s.cleanups, m.disk.Unmount)
-	var err1, err2 error
-	m.sentinel, err1 = s.installService(m, "sentinel", s.sentinelConfig(m))
-	if !slices.Contains(s.dataMachines(), m) {
-		return err1
+	if !s.isStockCluster() {
+		m.sentinel, err = s.installService(m, "sentinel", "sentinel", s.sentinelConfig(m))
 	}
-	m.server, err2 = s.installService(m, "server", s.serverConfig(m))
-	release, err := m.server.Confine(memoryBytes)
+	if err != nil || !slices.Contains(s.dataMachines(), m) {
+		return err
+	}
+	if m.server, err = s.installServer(m, "server", 0); err != nil {
+		return err
+	}
+	for shard := 1; shard < len(s.cluster.Shards); shard++ {
+		server, err := s.installServer(m, ha.ShardName(shard)+"-server", shard)
+		if err != nil {
+			return err
+		}
+		m.further = append(m.further, server)
+	}
+	return nil
+}
+
+func (s *site) installServer(m *machine, name string, shard int) (*lab.Service, error) {
+	server, err := s.installService(m, name, "server", s.serverConfig(m, shard))
+	if err != nil {
+		return nil, err
+	}
+	release, err := server.Confine(memoryBytes)
 	if err == nil {
 		s.cleanups = append(s.cleanups, release)
 	}
-	return errors.Join(err1, err2, err)
+	return server, err
 }
 
-func (s *site) installService(m *machine, kind, config string) (*lab.Service, error) {
-	dir := filepath.Join(m.disk.Dir, kind)
+func (s *site) installService(m *machine, name, kind, config string) (*lab.Service, error) {
+	dir := filepath.Join(m.disk.Dir, name)
 	config += fmt.Sprintf("dir %q\nrequirepass %s\n", dir, password)
-	service := m.NewService(kind, s.subject.program(kind), dir+".conf")
+	service := m.NewService(name, s.subject.program(kind), dir+".conf")
 	return service, errors.Join(os.Mkdir(dir, 0o755), os.WriteFile(dir+".conf", []byte(config), 0o600))
 }
 
-func (s *site) serverConfig(m *machine) string {
+func (s *site) serverConfig(m *machine, shard int) string {
 	text := s.subject.server + s.cell.serverLines() +
 		fmt.Sprintf("maxmemory %d\nprimaryauth %s\nreplica-announce-ip %s\n", maxmemoryBytes, password, s.addressOf(m.Host))
 	if s.isPair() {
 		text += pairLines
 	}
-	if m == s.fleet[0] {
+	if s.cell.place.hasShards() {
+		text += s.clusterLines(m, shard)
+	}
+	if s.cluster.Shards[shard].Servers[0].Name == s.node(m.Host, serverPort+shard).Name {
 		// This spares each new fleet the wait for a further replica. One of two replicas still waits as long as ever.
 		return text + fmt.Sprintln("repl-diskless-sync-max-replicas", len(s.view.Servers)-1)
+	}
+	if shard > 0 || s.isStockCluster() { // These get their primary when the cluster is formed.
+		return text
 	}
 	return text + "replicaof " + s.view.Servers[0].HostAndPort() + "\n"
 }
@@ -207,6 +235,9 @@ func (s *site) installFrontPort(m *machine, bind string) {
 	m.front = m.NewService("front", s.subject.program("sentinel"), "front", "--name", ha.Name, "--bind", bind,
 		"--port", fmt.Sprint(frontPort), "--sentinels", strings.Join(s.view.SentinelAddrs(), ","))
 	m.front.Command = append(m.front.Command, s.subject.frontOptions...)
+	if s.cell.place.hasShards() {
+		m.front.Command = append(m.front.Command, "--cluster")
+	}
 	m.front.Env = append(os.Environ(), "VALKEY_FRONT_SENTINEL_AUTH="+password, "STATE_DIRECTORY="+m.Dir)
 }
 

@@ -20,16 +20,11 @@ const (
 
 // start returns when the fleet is whole, and its primary is on the first machine.
 func (s *site) start(ctx context.Context) error {
-	if err := lab.Each(s.dataMachines(), func(m *machine) error { return m.server.Start() }); err != nil {
-		return err
+	startFleet := s.startFleet
+	if s.isStockCluster() {
+		startFleet = s.startStockCluster
 	}
-	if err := s.view.AwaitReplicas(ctx); err != nil {
-		return err
-	}
-	if err := lab.Each(s.fleet, (*machine).start); err != nil {
-		return err
-	}
-	if err := testenv.PollEvery(ctx, testenv.Patience, lookEvery, s.arrange); err != nil {
+	if err := startFleet(ctx); err != nil {
 		return err
 	}
 	if s.subject.isFull {
@@ -43,16 +38,44 @@ func (s *site) start(ctx context.Context) error {
 	return s.awaitFleetFronts(ctx)
 }
 
+func (s *site) startFleet(ctx context.Context) error {
+	if err := lab.Each(s.dataMachines(), func(m *machine) error { return m.server.Start() }); err != nil {
+		return err
+	}
+	if err := s.view.AwaitReplicas(ctx); err != nil {
+		return err
+	}
+	if err := lab.Each(s.fleet, (*machine).start); err != nil {
+		return err
+	}
+	if s.cell.place.hasShards() {
+		if err := s.grow(ctx); err != nil {
+			return err
+		}
+	}
+	return testenv.PollEvery(ctx, testenv.Patience, lookEvery, s.arrange)
+}
+
+// whole returns an error unless every shard is healthy. Slots may be moving.
+func (s *site) whole() error {
+	if s.isStockCluster() {
+		return s.slotsSettled() // Its nodes agree again right after each move.
+	}
+	for _, f := range s.cluster.Shards {
+		if _, err := f.Healthy(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // arrange returns an error until the fleet is whole, and the roles are where [site.target] expects them. The leader
 // shares the primary's machine, which is the harder case, unless it is itself the place of the fault.
 func (s *site) arrange() error {
-	current, err := s.view.Healthy()
-	switch {
-	case err != nil:
+	if err := errors.Join(s.whole(), s.shardsInPlace()); err != nil {
 		return err
-	case current != s.view.Servers[0]:
-		return errors.New("the fleet has failed over without a fault")
-	case s.subject.isStock(): // It has no leader between failovers.
+	}
+	if s.subject.isStock() { // It has no leader between failovers.
 		return nil
 	}
 	wanted := s.view.Sentinels[0]
@@ -75,7 +98,6 @@ func (s *site) awaitWhole(ctx context.Context) error {
 		if err := lab.Each(s.machines(), (*machine).start); err != nil {
 			return err
 		}
-		_, err := s.view.Healthy()
-		return err
+		return s.whole()
 	})
 }

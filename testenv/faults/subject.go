@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"path/filepath"
 
 	"valkey/testenv/ha"
@@ -23,6 +24,10 @@ type subject struct {
 	name, folder     string
 	server, sentinel string
 	frontOptions     []string
+	// node is what a server of a cluster has besides.
+	node string
+	// python has redis-py. It is empty if none does.
+	python string
 	// isFull is set if ballast fills maxmemory.
 	isFull bool
 	// isArchived is set if valkey-archive follows the fleet.
@@ -34,14 +39,17 @@ type subject struct {
 func newSubject(ctx context.Context, name, folder string, files shipped.Files) (subject, error) {
 	folder, err := filepath.Abs(folder)
 	if name == stock {
-		return subject{name: name, folder: folder, server: "appendonly yes\n", sentinel: files.Timeouts(ha.Name)}, err
+		return subject{
+			name: name, folder: folder, server: "appendonly yes\n", sentinel: files.Timeouts(ha.Name),
+			node: fmt.Sprintf("cluster-enabled yes\ncluster-node-timeout %d\n", files.DownAfter.Milliseconds()),
+		}, err
 	}
 	var unknown []string
 	if name == lastRelease && err == nil {
 		unknown, err = lab.RefusedLines(ctx, folder, files)
 	}
 	return subject{
-		name: name, folder: folder, frontOptions: files.FrontOptions,
+		name: name, folder: folder, frontOptions: files.FrontOptions, node: "cluster-enabled yes\n",
 		server:   lab.WithoutLines(files.Server+files.ExactlyOnce, unknown),
 		sentinel: lab.WithoutLines(files.Sentinel+files.Timeouts(ha.Name)+files.Recovery(ha.Name), unknown),
 	}, err

@@ -10,41 +10,73 @@ import (
 
 // This file condenses the cells into the tables of docs/bench.md, which have one row for each fault.
 
+// column has the outcomes of some clients on one subject.
+type column struct {
+	heading, subject string
+	wanted           func(traffic.Outcome) bool
+}
+
+var (
+	throughFront = column{"ours, through the front port", ours, isFronted}
+	bySentinels  = column{"ours, by asking the sentinels", ours, isAware}
+
+	fleetColumns = []column{throughFront, bySentinels, {"Valkey", stock, isFronted}}
+	pairColumns  = []column{throughFront, bySentinels, {"three copies, through the front port", threeCopies, isFronted}}
+	// On stock, each library has its own way through a failover.
+	shardColumns = []column{throughFront, onStock(goRedisName), onStock(valkeyGoName), onStock(redisPyName)}
+)
+
+func onStock(library string) column {
+	usesIt := func(o traffic.Outcome) bool { return strings.HasPrefix(o.Client, library) }
+	return column{"Valkey Cluster, " + library, stock, usesIt}
+}
+
 var summaryTables = []struct {
 	heading string
 	places  []place
-	// reference is the subject of the last column, and column its heading.
-	reference, column string
+	columns []column
 }{
-	{"one machine of the fleet", []place{primary, replica, leader}, stock, "Valkey"},
-	{"the application's machine", []place{application}, stock, "Valkey"},
-	{"all servers", []place{allServers}, stock, "Valkey"},
-	{"one machine of a pair", inThePair, threeCopies, "three copies, through the front port"},
+	{"one machine of the fleet", []place{primary, replica, leader}, fleetColumns},
+	{"the application's machine", []place{application}, fleetColumns},
+	{"all servers", []place{allServers}, fleetColumns},
+	{"one machine of a pair", inThePair, pairColumns},
+	{"one machine of three shards", []place{shardsPrimary, shardsReplica, shardsLeader}, shardColumns},
+	{"the machine with all three primaries", []place{allPrimaries}, shardColumns},
+	{"one machine, while slots move", []place{movingPrimary, movingReplica, rebalancing}, shardColumns},
+	{"the application's machine, with three shards", []place{shardsApplication, movingApplication}, shardColumns},
 }
 
 // summarize returns those tables. A row adds up all lengths and places of a fault, and each cell counts with its last
 // trial.
 func summarize(verdicts []verdict) (text []byte) {
 	for _, t := range summaryTables {
-		text = fmt.Appendf(text, "| fault of %s | ours, through the front port | ours, by asking the sentinels | %s |\n",
-			t.heading, t.column)
-		text = append(text, "|---|---|---|---|\n"...)
+		text = fmt.Appendf(text, "| fault of %s |", t.heading)
+		for _, c := range t.columns {
+			text = fmt.Appendf(text, " %s |", c.heading)
+		}
+		text = fmt.Appendf(text, "\n|---|%s\n", strings.Repeat("---|", len(t.columns)))
 		for _, f := range faults {
-			var front, aware, theirs []traffic.Outcome
-			for _, v := range verdicts {
-				if v.cell.fault == f && slices.Contains(t.places, v.cell.place) {
-					front = append(front, v.outcomes(ours, isFronted)...)
-					aware = append(aware, v.outcomes(ours, isAware)...)
-					theirs = append(theirs, v.outcomes(t.reference, isFronted)...)
-				}
+			isElsewhere := func(v verdict) bool { return v.cell.fault != f || !slices.Contains(t.places, v.cell.place) }
+			row := slices.DeleteFunc(slices.Clone(verdicts), isElsewhere)
+			if len(throughFront.outcomesIn(row)) == 0 {
+				continue
 			}
-			if len(front) > 0 {
-				text = fmt.Appendf(text, "| %s | %s | %s | %s |\n", f.name, suffered(front), suffered(aware), suffered(theirs))
+			text = fmt.Appendf(text, "| %s |", f.name)
+			for _, c := range t.columns {
+				text = fmt.Appendf(text, " %s |", suffered(c.outcomesIn(row)))
 			}
+			text = append(text, '\n')
 		}
 		text = append(text, '\n')
 	}
 	return text
+}
+
+func (c column) outcomesIn(row []verdict) (outcomes []traffic.Outcome) {
+	for _, v := range row {
+		outcomes = append(outcomes, v.outcomes(c.subject, c.wanted)...)
+	}
+	return outcomes
 }
 
 // isAware selects the client that asks the sentinels in any fleet. isFronted selects the others, which use our front

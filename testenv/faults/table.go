@@ -60,6 +60,7 @@ type fault struct {
 }
 
 const (
+	killed    = "killed"
 	frozen    = "frozen"
 	busy      = "busy"
 	slowReads = "large-in-slow-reads"
@@ -70,7 +71,7 @@ const (
 var faults = slices.Concat(singleFaults, scenarios)
 
 var singleFaults = []*fault{
-	{name: "killed", places: everywhere, strike: kill, ofProcess: true},
+	{name: killed, places: everywhere, strike: kill, ofProcess: true},
 	{name: frozen, places: everywhere, strike: onProcesses(lab.Freeze), ofProcess: true, isOutage: true},
 	{name: "starved", places: everywhere, strike: onProcesses(lab.Starve), ofProcess: true},
 	{name: busy, places: []place{replica}, strike: occupy, ofProcess: true},
@@ -109,12 +110,15 @@ func (c cell) String() string {
 func (c cell) fileName() string { return strings.ReplaceAll(c.String(), "/", "_") }
 
 // isComparedWith reports whether the cell also runs on the reference of that name. Stock has no front port that could
-// be struck or crowded.
+// be struck or crowded. Shards are compared with stock alone.
 func (c cell) isComparedWith(reference string) bool {
 	if c.place.isInPair() || reference == threeCopies {
 		return c.place.isInPair() && reference == threeCopies
 	}
-	return reference != stock || !(c.fault.ofProcess && c.place == application) && c.fault.crowd == noCrowd
+	if c.place.hasShards() && (reference != stock || !c.hasStockCluster()) {
+		return false
+	}
+	return reference != stock || !(c.fault.ofProcess && c.place.ofThree() == application) && c.fault.crowd == noCrowd
 }
 
 // usesFleetFronts reports whether any client uses the front ports on the fleet's machines.
@@ -122,7 +126,7 @@ func (c cell) usesFleetFronts() bool { return c.fault.hasRoamers || c.fault.crow
 
 func (c cell) strikes() int { return max(c.fault.times, 1) }
 
-// failoversMax allows one for each strike. A crowd's faults spare the primary, which must then keep its role.
+// failoversMax allows a shard one for each strike. A crowd's faults spare the primary, which must then keep its role.
 func (c cell) failoversMax() int {
 	if c.fault.crowd != noCrowd {
 		return 0
@@ -132,7 +136,7 @@ func (c cell) failoversMax() int {
 
 // isOnlyAPause reports whether the guide promises that to the clients of a front port.
 func (c cell) isOnlyAPause() bool {
-	return c.place != allServers && (c.place != application || c.fault.leavesAPath)
+	return c.place != allServers && (c.place.ofThree() != application || c.fault.leavesAPath)
 }
 
 // serverLines returns the cell's departures from the shipped settings.
@@ -167,6 +171,7 @@ func table() (cells []cell) {
 				cells = append(cells, cell{f, p, briefFreeze})
 			}
 		}
+		cells = append(cells, f.shardCells()...)
 	}
 	return cells
 }

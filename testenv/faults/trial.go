@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"valkey/testenv"
@@ -42,8 +41,10 @@ type result struct {
 	Outage string
 	// Traces has the first line of each stack trace. Exits describes the ends of processes that the fault had spared.
 	Traces, Exits []string
-	// Failovers counts the promotions from the fault on.
+	// Failovers counts the promotions from the fault on, in the shard that has had most.
 	Failovers int
+	// Moves counts the moves of the clients' slots from the fault on, where those keep moving.
+	Moves int
 	// Alone names the struck servers that have led an in-sync set of one.
 	Alone []string
 	// Stall is the longest time for which this machine has held the trial up.
@@ -91,10 +92,22 @@ func try(ctx context.Context, c cell, on subject, dir string) (r result, err err
 		return r, err
 	}
 	arranged := s.promotions()
+	moving, err := s.startMoves(ctx)
+	defer moving.stop()
+	if err != nil {
+		return r, err
+	}
+	movedBefore := moving.completed.Load()
 	if r, err = s.suffer(ctx, idle); err != nil {
 		return r, err
 	}
 	r.Folder = dir
+	if c.place.hasShards() && r.NotWhole == "" {
+		if unwell := errors.Join(moving.finish(ctx), s.awaitSlots(ctx)); unwell != nil {
+			r.NotWhole = unwell.Error()
+		}
+	}
+	r.Moves = int(moving.completed.Load() - movedBefore)
 	if r.Crowd, err = idle.examine(ctx, r.Repaired); err != nil {
 		return r, err
 	}
@@ -104,7 +117,13 @@ func try(ctx context.Context, c cell, on subject, dir string) (r result, err err
 	if outage := cmp.Or(unserved, stranded); outage != nil {
 		r.Outage = outage.Error()
 	}
-	r.Failovers, r.Alone = s.promotions()-arranged, s.leftAlone()
+	for shard, count := range s.promotions() {
+		r.Failovers = max(r.Failovers, count-arranged[shard])
+	}
+	r.Alone = s.leftAlone()
+	if c.place.hasShards() && r.NotWhole == "" {
+		err = s.audit(clients, r.Clients)
+	}
 	if on.isArchived {
 		clients.Stop()
 		roamers.Stop()
@@ -169,7 +188,7 @@ func (s *site) sufferOnce(ctx context.Context, idle *crowd) (r result, err error
 	if err := testenv.Pause(ctx, aftermath-r.Whole); err != nil {
 		return r, err
 	}
-	if _, relapse := s.view.Healthy(); unwell == nil && relapse != nil {
+	if relapse := s.whole(); unwell == nil && relapse != nil {
 		unwell = s.awaitWhole(ctx)
 		r.Whole = time.Since(r.Repaired)
 	}
@@ -179,12 +198,12 @@ func (s *site) sufferOnce(ctx context.Context, idle *crowd) (r result, err error
 	return r, nil
 }
 
-// promotions counts the failovers that have promoted a server. Only the sentinel that runs one logs this event.
-func (s *site) promotions() (n int) {
-	for _, m := range s.fleet {
-		n += strings.Count(m.sentinel.Log(), "+promoted-slave")
+// promotions counts, for each shard, the failovers that have promoted a server.
+func (s *site) promotions() (counts []int) {
+	for shard := range s.cluster.Shards {
+		counts = append(counts, s.promotionsIn(shard))
 	}
-	return n
+	return counts
 }
 
 // casualties ends all processes, and returns the fields of [result] that have those names.
