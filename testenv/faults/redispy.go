@@ -46,8 +46,8 @@ type pythonAnswer struct {
 	Job, Error string
 }
 
-// startRedisPy runs a Python on a host. What that prints goes to redis-py.log in the host's folder.
-func startRedisPy(python string, h *lab.Host, addrs []string) (*redisPy, error) {
+// startRedisPy runs a Python on a host, for so many calls at once. Its errors go to redis-py.log in the host's folder.
+func startRedisPy(python string, h *lab.Host, addrs []string, threads int) (*redisPy, error) {
 	log, err := os.Create(h.Path("redis-py.log"))
 	if err != nil {
 		return nil, err
@@ -55,7 +55,8 @@ func startRedisPy(python string, h *lab.Host, addrs []string) (*redisPy, error) 
 	defer log.Close()
 	cmd := exec.Command(python, "-c", redisPyProgram)
 	cmd.Env = append(os.Environ(), "NODES="+strings.Join(addrs, " "), "PASSWORD="+password,
-		fmt.Sprint("TIMEOUT_SECONDS=", advisedTimeout.Seconds()), "SCRIPT="+traffic.IncrementScript)
+		fmt.Sprint("TIMEOUT_SECONDS=", advisedTimeout.Seconds()), "SCRIPT="+traffic.IncrementScript,
+		fmt.Sprint("THREADS=", threads))
 	cmd.Stderr = log
 	in, err1 := cmd.StdinPipe()
 	out, err2 := cmd.StdoutPipe()

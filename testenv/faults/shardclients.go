@@ -25,6 +25,8 @@ const (
 
 const (
 	shardWorkers = 2
+	// callsMax counts a library's pipeline, and on each shard its counter, transaction, script and workers.
+	callsMax = 1 + shardCount*(3+shardWorkers)
 	// popMax and a pause together stay below the timeout, which redis-py applies to BLPOP too.
 	popMax = 3 * time.Second
 )
@@ -66,7 +68,7 @@ func (s *site) startShardClients(ctx context.Context) (_ *traffic.Application, e
 		if name == redisPyName && s.subject.python == "" {
 			continue
 		}
-		if err := s.startClientsOf(a, name); err != nil {
+		if err := s.startClientsOf(ctx, a, name); err != nil {
 			return a, fmt.Errorf("%s: %w", name, err)
 		}
 	}
@@ -76,14 +78,19 @@ func (s *site) startShardClients(ctx context.Context) (_ *traffic.Application, e
 }
 
 // startClientsOf lets all clients on a machine share the library's one client, as the parts of an application do.
-func (s *site) startClientsOf(a *traffic.Application, name string) error {
-	library, err := s.openLibrary(a, name, s.application)
+func (s *site) startClientsOf(ctx context.Context, a *traffic.Application, name string) error {
+	library, err := s.openLibrary(a, name, s.application, callsMax)
 	if err != nil {
 		return err
 	}
-	producer, err := s.openLibrary(a, name, s.producers)
+	producer, err := s.openLibrary(a, name, s.producers, shardCount)
 	if err != nil {
 		return err
+	}
+	for _, l := range []traffic.Library{library, producer} { // The start of Python must not count as a pause.
+		if _, err := l.Pipeline(ctx, s.tags); err != nil {
+			return err
+		}
 	}
 	a.Counters(clientOfAll(name, pipelines), library.Pipeline, slices.Concat(s.tags, s.tags)...)
 	for shard, tag := range s.tags {
@@ -104,15 +111,17 @@ func (s *site) startClientsOf(a *traffic.Application, name string) error {
 	return nil
 }
 
-// openLibrary returns a library's client on a machine, which the application closes.
-func (s *site) openLibrary(a *traffic.Application, name string, m *machine) (library traffic.Library, err error) {
+// openLibrary returns a library's client on a machine, for so many calls at once. The application closes it.
+func (s *site) openLibrary(
+	a *traffic.Application, name string, m *machine, calls int,
+) (library traffic.Library, err error) {
 	switch name {
 	case goRedisName:
 		library = newGoRedis(s.dialer(m), s.seeds(m))
 	case valkeyGoName:
 		library, err = newValkeyGo(s.dialer(m), s.seeds(m))
 	default:
-		library, err = startRedisPy(s.subject.python, m.Host, s.seeds(m))
+		library, err = startRedisPy(s.subject.python, m.Host, s.seeds(m), calls)
 	}
 	if err == nil {
 		a.CloseAtStop(library)

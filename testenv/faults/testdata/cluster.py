@@ -7,23 +7,36 @@ import concurrent.futures
 import json
 import logging
 import os
+import queue
 import sys
 import threading
+import traceback
 
 from redis.cluster import ClusterNode, RedisCluster
 from redis.commands.core import Script
 from redis.exceptions import MovedError
 
-THREADS_MAX = 64
+THREADS = int(os.environ["THREADS"])
+SCRIPT = os.environ["SCRIPT"].encode()
 
 ClusterNode.redis_connection = None  # The destructor of version 4.3 prints an error for a node without it.
 logging.disable()  # The library logs every redirection.
 
-nodes = [ClusterNode(host, int(port)) for host, port in (address.split(":") for address in os.environ["NODES"].split())]
-client = RedisCluster(
-    startup_nodes=nodes, password=os.environ["PASSWORD"], socket_timeout=float(os.environ["TIMEOUT_SECONDS"])
-)
-increment_script = Script(client, os.environ["SCRIPT"].encode())
+
+def connect():
+    addresses = [address.split(":") for address in os.environ["NODES"].split()]
+    return RedisCluster(
+        startup_nodes=[ClusterNode(host, int(port)) for host, port in addresses],
+        password=os.environ["PASSWORD"],
+        socket_timeout=float(os.environ["TIMEOUT_SECONDS"]),
+    )
+
+
+# Threads cannot share a client of version 4.3. When two get the same MOVED, it takes that primary for a replica for
+# good, and raises IndexError once it knows no primary. That happens with any cluster.
+idle_clients = queue.LifoQueue()
+for _ in range(THREADS):
+    idle_clients.put(connect())
 printing = threading.Lock()
 
 
@@ -33,7 +46,7 @@ def increment_in(batch, keys):
     return {"Values": batch.execute()}
 
 
-def transaction(request):
+def transaction(client, request):
     """The cluster client of version 4.3 has no transactions. So this uses a node's client, and follows MOVED."""
     keys = request["Keys"]
     node = client.get_node_from_key(keys[0])
@@ -45,36 +58,39 @@ def transaction(request):
     raise RuntimeError("too many redirections")
 
 
-def push(request):
+def push(client, request):
     client.rpush(request["Keys"][0], request["Job"])
     return {}
 
 
-def pop(request):
+def pop(client, request):
     popped = client.blpop(request["Keys"], request["WaitSeconds"])
     return {"Job": popped[1].decode()} if popped else {}
 
 
 CALLS = {
-    "incr": lambda request: {"Values": [client.incr(request["Keys"][0])]},
-    "pipeline": lambda request: increment_in(client.pipeline(), request["Keys"]),
+    "incr": lambda client, request: {"Values": [client.incr(request["Keys"][0])]},
+    "pipeline": lambda client, request: increment_in(client.pipeline(), request["Keys"]),
     "transaction": transaction,
-    "script": lambda request: {"Values": increment_script(request["Keys"])},
+    "script": lambda client, request: {"Values": Script(client, SCRIPT)(request["Keys"])},
     "push": push,
     "pop": pop,
 }
 
 
 def serve(request):
+    client = idle_clients.get()
     try:
-        outcome = CALLS[request["Call"]](request)
+        outcome = CALLS[request["Call"]](client, request)
     except Exception as error:
+        traceback.print_exc()
         outcome = {"Error": repr(error)}
+    idle_clients.put(client)
     with printing:
         print(json.dumps({"ID": request["ID"], **outcome}), flush=True)
 
 
-threads = concurrent.futures.ThreadPoolExecutor(THREADS_MAX)
+threads = concurrent.futures.ThreadPoolExecutor(THREADS)
 for line in sys.stdin:
     threads.submit(serve, json.loads(line))
 os._exit(0)  # A normal exit would wait for the calls that hang.
