@@ -121,7 +121,7 @@ type judge struct {
 // broken returns the promises that a result breaks.
 func (j judge) broken(c cell, r result) (found []finding) {
 	for _, o := range r.Clients {
-		found = append(found, j.promised(c, o).exceededBy(o, func(harm) string { return "" })...)
+		found = merge(found, j.promised(c, o).exceededBy(o, func(harm) string { return "" }))
 	}
 	found = append(found, j.breaches(c, r)...)
 	add := func(who string, h harm, details ...string) {
