@@ -341,7 +341,7 @@ FAULTED = go run ./testenv/faults -bin '$(or $(FOLDER),bin)' $(if $(LOGS),-dir '
 faults: $(if $(FOLDER),,build) ## the shipped fleet under every single fault, beside VALKEY=<folder> and FROM=<last release> (ONLY=disk-full); needs root
 	@$(FAULTED) -only '$(ONLY)' -part '$(PART)' -valkey '$(VALKEY)' -from '$(FROM)' $(ARGS)
 faults-short: $(if $(FOLDER),,build) ## the cells of that table that CI runs; needs root
-	@$(FAULTED) -only 'killed,frozen,disk-full/primary/3s cut/replica/3s power-cut/leader/3s killed/all/3s thrice-killed/primary isolated/replica/6s' -parallel 3 $(ARGS)
+	@$(FAULTED) -only 'killed,frozen,disk-full/primary/3s cut/replica/3s power-cut/leader/3s killed/all/3s thrice-killed/primary isolated/replica/6s frozen/shards-primary/3s' -parallel 3 $(ARGS)
 
 .PHONY: bench-ha
 bench-ha: build ## failover times of a fleet, beside another one when VALKEY=<its folder> is given (ARGS="-n 5 -only crash")
