@@ -40,7 +40,7 @@ var shardPlaces = []struct {
 	{shardsLeader, leader, []pattern{"killed,frozen/3s"}},
 	{allPrimaries, primary, []pattern{"disk-hung,power-cut,cut/3s"}},
 	{shardsApplication, application, []pattern{"killed,frozen,cut,dropped-flow/3s"}},
-	{movingPrimary, primary, []pattern{"*/3s", "power-cut/30s"}},
+	{movingPrimary, primary, []pattern{"*/3s", "power-cut,cut/30s"}},
 	{movingReplica, replica, []pattern{"killed,frozen/3s"}},
 	{movingApplication, application, []pattern{"dropped-flow/3s"}},
 	{rebalancing, primary, []pattern{"killed,frozen,power-cut/3s"}},
