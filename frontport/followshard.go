@@ -60,7 +60,7 @@ func (f *follower) askForShards(s *source) {
 	f.links.Send(s.number, askShards, [][]string{words})
 }
 
-// readShards takes the reply to FRONT-SHARDS. Once a list is in force, a sentinel that has none still names the primary.
+// readShards takes the reply to FRONT-SHARDS. Once a list is in force, a sentinel without one still counts.
 func (f *follower) readShards(s *source, e link.Event) {
 	var err error
 	s.shards, err = shardlist.ParsePorts(e.Text)

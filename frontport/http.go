@@ -73,8 +73,8 @@ func (s *service) servingShards() []*port {
 	return slices.DeleteFunc(slices.Clone(s.ports()), (*port).isVacant)
 }
 
-// readiness fails for /accepting if any shard does, and for /ready only if all do. A load balancer would otherwise close
-// the clients of all shards for the trouble of one.
+// readiness fails for /accepting if any shard does, and for /ready only if all do. A load balancer would otherwise
+// close the clients of all shards for the trouble of one.
 func (s *service) readiness(isForAccepting bool) web.Verdict {
 	ports := s.servingShards()
 	if len(ports) == 0 { // The port of the only shard has yet to be started.

@@ -47,7 +47,7 @@ const (
 	errPauseReason     = resp.Error("ERR The reason for a pause has at most 256 bytes")
 	errFrontReport     = resp.Error("ERR The report of a front port is malformed, too long, or not sent over TCP")
 	errShardUnknown    = resp.Error("ERR No server of that primary has told yet whether it is a shard")
-	errPortsPending    = resp.Error("ERR The sentinels have yet to agree on the shards' ports, which takes a moment and a majority")
+	errPortsPending    = resp.Error("ERR A majority of the sentinels has yet to agree on the shards' ports")
 	errFormerNameTwice = resp.Error("ERR Shards of several clusters have had that name; name a present shard")
 	errTaskUsage       = resp.Error("ERR SENTINEL TASK takes HOLD <holder>, or END or BACKUP <holder> <outcome>")
 	errTaskText        = resp.Error("ERR The holder of a task has 1 to 256 bytes, and its outcome at most 256")

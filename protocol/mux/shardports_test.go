@@ -45,7 +45,8 @@ func TestListOfShardPortsReplacesTheLast(t *testing.T) {
 }
 
 func TestListOfShardPortsIsBounded(t *testing.T) {
-	if _, err := readShardPorts(mux.AppendShardPorts(nil, shardPorts(mux.ShardPortsMax+1))); !errors.Is(err, mux.ErrFrame) {
+	tooMany := mux.AppendShardPorts(nil, shardPorts(mux.ShardPortsMax+1))
+	if _, err := readShardPorts(tooMany); !errors.Is(err, mux.ErrFrame) {
 		t.Error(err)
 	}
 }

@@ -84,8 +84,8 @@ func (p *Port) Text() string {
 	return text
 }
 
-// UnservedShards returns the names of those shards that p would not serve now, if it is a cluster's front port. One that
-// reaches no sentinel may be such a port, and may know none of them. agreed may be nil, or lack a new shard.
+// UnservedShards returns the names of those shards that p would not serve now, if it is a cluster's front port. One
+// that reaches no sentinel may be such a port, and may know none of them. agreed may be nil, or lack a new shard.
 func (p *Port) UnservedShards(shards []shardlist.Named, agreed *shardlist.Ports) (names []string) {
 	if p.Cluster == nil && (agreed == nil || p.Trouble != warning.FrontStranded) {
 		return nil

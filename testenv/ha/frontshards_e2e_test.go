@@ -170,7 +170,8 @@ func TestFrontPortFollowsAFleetToThreeShardsAndBack(t *testing.T) {
 	loads.awaitRound(t)
 	early.play("PING => PONG")
 	listed := replyOf(op.Sentinels[0], "SENTINEL", "FRONT-PORTS", "two")
-	if strings.Contains(listed, fmt.Sprint("port ", s.first)) || !strings.Contains(listed, fmt.Sprint("port ", s.first+1)) {
+	vacant, own := fmt.Sprint("port ", s.first), fmt.Sprint("port ", s.first+1)
+	if strings.Contains(listed, vacant) || !strings.Contains(listed, own) {
 		t.Errorf("the second shard has the ports %s", listed)
 	}
 	loads.verifyReplies(t)

@@ -41,7 +41,7 @@ const (
 	errSlotPrepared  = resp.Error("SLOTDOWN The outcome of this slot's move is not known yet")
 	errFlushPrepared = resp.Error("SLOTDOWN A slot move to this shard is being decided")
 	errSlotUnowned   = resp.Error("SLOTDOWN No known shard owns this slot")
-	errNoShardPort   = resp.Error("SLOTDOWN The front port has no open port for the shard that owns this slot: see its log")
+	errNoShardPort   = resp.Error("SLOTDOWN The front port has no open port for the shard of this slot: see its log")
 	errPartOfCluster = resp.Error("SLOTDOWN The front port has no open port for one of the shards: see its log")
 )
 

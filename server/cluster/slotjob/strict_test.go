@@ -79,11 +79,13 @@ func (m *strictMove) step(e *end, events ...slotjob.Event) {
 func TestMoveDoesNotWaitForAReplacedPrimary(t *testing.T) {
 	m := beginStrictMove(t)
 	for myself, e := range []*end{m.source, m.target} {
-		if e.rules.Review(e.now); e.job.Ended() {
+		e.rules.Review(e.now)
+		if e.job.Ended() {
 			t.Fatalf("%s has ended without a failover", e.job)
 		}
 		e.now.View = strictView(myself, 1-myself)
-		if e.rules.Review(e.now); e.job.State != slotjob.Failed {
+		e.rules.Review(e.now)
+		if e.job.State != slotjob.Failed {
 			t.Errorf("%s is in %s", e.job, e.job.State)
 		}
 	}
