@@ -167,7 +167,7 @@ func (r *rig) fleetRates(ctx context.Context, fsync string) (all []rates, err er
 		theirServer: {"-p", r.server.port},
 	}
 	for _, l := range fleetLoads {
-		measured, err := l.measure(ctx, r, to)
+		measured, err := l.measure(ctx, r, r.generator(), to)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", l.name, err)
 		}
@@ -178,13 +178,13 @@ func (r *rig) fleetRates(ctx context.Context, fsync string) (all []rates, err er
 
 // measure sends the load over the routes by turns. Each turn has as many requests as the one before on its route has
 // got through in a second. The first rounds only find that number.
-func (l fleetLoad) measure(ctx context.Context, r *rig, to entrances) (medians rates, err error) {
+func (l fleetLoad) measure(ctx context.Context, r *rig, generator string, to entrances) (medians rates, err error) {
 	const trials, requestsMin = 2, 1000
 	last, counted := make(rates, len(to)), make([][]float64, len(to))
 	for round := range trials + r.rounds {
 		for turn := range to {
 			i := (round + turn) % len(to)
-			if last[i], err = l.send(ctx, r.generator(), to[i], max(int(last[i]), requestsMin)); err != nil {
+			if last[i], err = l.send(ctx, generator, to[i], max(int(last[i]), requestsMin)); err != nil {
 				return medians, err
 			}
 			if round >= trials {

@@ -154,8 +154,10 @@ func (r *rig) onNewShards(
 }
 
 func (r *rig) shardedRates(ctx context.Context, to entrances) (all []rates, err error) {
+	// With --cluster, Valkey's generator rounds the time of a run up to a quarter of a second.
+	generator := filepath.Join(r.ours, "valkey-benchmark")
 	for _, l := range shardedLoads {
-		measured, err := l.measure(ctx, r, to)
+		measured, err := l.measure(ctx, r, generator, to)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", l.name, err)
 		}

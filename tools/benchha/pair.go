@@ -103,7 +103,7 @@ func (r *rig) pairRates(ctx context.Context) (all []rates, err error) {
 		return nil, err
 	}
 	for _, l := range pairLoads {
-		measured, err := l.measure(ctx, r, to)
+		measured, err := l.measure(ctx, r, r.generator(), to)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", l.name, err)
 		}
