@@ -34,8 +34,8 @@ type Named struct{ ID, Name string }
 type Ports struct {
 	// Version grows with each change. It is 0 for a list that the sentinels have not agreed on, which has a single fleet.
 	Version uint64
-	// Shards is indexed by the distance from a front port's --port. The place of a removed shard is zero until another
-	// takes it. A fleet that is no shard yet has no ID.
+	// Shards is indexed by the distance from a front port's --port. The place of a removed shard stays zero, since
+	// clients may still be connected there. A fleet that is no shard yet has no ID.
 	Shards []Named
 	// Former has the names that shards of the cluster once had.
 	Former []string
@@ -74,7 +74,7 @@ func hasID(shards []Named, id string) bool {
 }
 
 // Updated returns the list for a cluster of which the sentinels watch these shards. That is p itself if nothing has
-// changed. New shards take the lowest free ports, in the given order.
+// changed. New shards take the next ports, in the given order.
 //
 // isWhole reports whether the watched shards own all slots. Until then any other shard keeps its port: the sentinels
 // may only have forgotten it, and it still serves.
@@ -86,8 +86,8 @@ func (p *Ports) Updated(watched []Named, isWhole func() bool) *Ports {
 		}
 	}
 	for _, s := range watched {
-		if !hasID(next.Shards, s.ID) {
-			next.add(s)
+		if !hasID(next.Shards, s.ID) && len(next.Shards) < PortsMax {
+			next.Shards = append(next.Shards, s)
 		}
 	}
 	if slices.Equal(next.Shards, p.Shards) || len(next.String()) > PortsBytesMax {
@@ -116,15 +116,6 @@ func (p *Ports) replace(i int, s Named) {
 	p.Shards[i] = s
 	if !p.Knows(name) && len(p.Former) < formerMax {
 		p.Former = append(p.Former, name)
-	}
-}
-
-func (p *Ports) add(s Named) {
-	switch i := slices.Index(p.Shards, Named{}); {
-	case i >= 0:
-		p.Shards[i] = s
-	case len(p.Shards) < PortsMax:
-		p.Shards = append(p.Shards, s)
 	}
 }
 

@@ -29,7 +29,7 @@ func TestPortsFollowTheShards(t *testing.T) {
 	}{
 		"one is added":                 {[]Named{d, c, b, a}, whole, []Named{a, b, c, d}, nil},
 		"one is removed":               {[]Named{b, c}, whole, []Named{{}, b, c}, []string{"a"}},
-		"a new one takes a free port":  {[]Named{a, c, d}, whole, []Named{a, d, c}, []string{"b"}},
+		"a vacant port is not reused":  {[]Named{a, c, d}, whole, []Named{a, {}, c, d}, []string{"b"}},
 		"one is forgotten":             {[]Named{a, c, d}, partial, []Named{a, b, c, d}, nil},
 		"one is watched by a new name": {[]Named{a, named(2, "x"), c}, partial, []Named{a, named(2, "x"), c}, []string{"b"}},
 		"one is made anew":             {[]Named{a, c, named(9, "b")}, partial, []Named{a, named(9, "b"), c}, nil},
@@ -57,7 +57,7 @@ func TestShardKeepsItsPortWhateverTheOthersDo(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	watched := []Named{named(0, "first")}
 	p := new(Ports).Updated(watched, whole)
-	for i := 1; i < 2000; i++ {
+	for i := 1; i < PortsMax; i++ {
 		if len(watched) > 1 && random.IntN(2) == 0 {
 			gone := random.IntN(len(watched))
 			watched = slices.Delete(watched, gone, gone+1)
