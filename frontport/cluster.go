@@ -32,6 +32,8 @@ type ClusterOptions struct {
 type PortRange interface {
 	// Listen may be repeated for a port.
 	Listen(port uint16) (net.Listener, error)
+	// Holds reports whether the port is open already, as after a reload.
+	Holds(port uint16) bool
 	// Offer lets the next process take the ports over.
 	Offer()
 	// Release gives the ports up, apart from the listeners that Listen has returned.
@@ -133,7 +135,7 @@ func (c *cluster) review() {
 		c.places = append(c.places, new(place))
 	}
 	if c.phase == released {
-		c.findTaken()
+		c.findTaken(list)
 	} else {
 		c.openPorts(list)
 	}
@@ -157,20 +159,24 @@ func (p *place) isDue() bool { return !p.isOpen && time.Since(p.triedAt) >= reop
 func (c *cluster) openPorts(list *shardlist.Ports) {
 	before := len(c.service.ports())
 	for distance, p := range c.places {
-		if !p.isDue() {
+		if !p.isDue() || !hasShard(list, distance) && !c.holds(distance) { // A vacant port may be another program's.
 			continue
 		}
 		p.triedAt = time.Now()
 		err := c.openPort(p, distance)
 		p.isOpen = err == nil
 		if p.port != nil {
-			p.port.isClosed.Store(!p.isOpen && hasShard(list, distance))
+			p.port.isClosed.Store(!p.isOpen)
 		}
 		c.logOpening(p, list, distance, err)
 	}
 	if n := len(c.service.ports()); n > before {
 		c.fitTo(n)
 	}
+}
+
+func (c *cluster) holds(distance int) bool {
+	return !slices.ContainsFunc(c.options.Ranges, func(r PortRange) bool { return !r.Holds(c.number(distance)) })
 }
 
 func hasShard(list *shardlist.Ports, distance int) bool {
@@ -207,7 +213,7 @@ func (c *cluster) logOpening(p *place, list *shardlist.Ports, distance int, err 
 	switch {
 	case err == nil:
 		log.Info().Int("port", port).Str("name", name).Msg("A shard's port is open")
-	case err.Error() != p.trouble && hasShard(list, distance):
+	case err.Error() != p.trouble:
 		p.trouble = err.Error()
 		log.Warn().Err(err).Int("port", port).Str("name", name).
 			Msg("A shard's port cannot be opened, so its keys get SLOTDOWN here; trying again every second")
@@ -228,8 +234,12 @@ func (c *cluster) fitTo(ports int) {
 }
 
 // findTaken asks the newest process whether it has the ports of the shards that were added after the release.
-func (c *cluster) findTaken() {
-	if !slices.ContainsFunc(c.places, (*place).isDue) {
+func (c *cluster) findTaken(list *shardlist.Ports) {
+	isDue := false
+	for distance, p := range c.places {
+		isDue = isDue || p.isDue() && hasShard(list, distance)
+	}
+	if !isDue {
 		return
 	}
 	holders := map[uint16]int{}

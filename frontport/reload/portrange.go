@@ -79,6 +79,13 @@ func (r *portRange) Listen(port uint16) (net.Listener, error) {
 	return r.listen(name, func() (net.Listener, error) { return listenTCP(r.network, net.JoinHostPort(r.host, name)) })
 }
 
+func (r *portRange) Holds(port uint16) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	_, isHeld := r.held[strconv.Itoa(int(port))]
+	return isHeld
+}
+
 // listen returns a listener on the socket that is held under name, which it opens if there is none.
 func (r *portRange) listen(name string, open func() (net.Listener, error)) (net.Listener, error) {
 	r.mu.Lock()

@@ -214,6 +214,7 @@ func TestShardsKeepTheirPortsIfTheSentinelsLoseTheirLog(t *testing.T) {
 	}
 	op.succeeds("shard", "remove", "two")
 	one, three := c.Shards[0], c.Shards[2]
+	s.reload("")
 	s.leadsTo(one, one, three)
 
 	noError(t, op.Kill(syscall.SIGKILL, op.Sentinels...))
@@ -231,7 +232,9 @@ func TestShardsKeepTheirPortsIfTheSentinelsLoseTheirLog(t *testing.T) {
 		history := func(name string) string { return replyOf(op.Sentinels[0], "SENTINEL", "HISTORY", name) }
 		return strings.Contains(history(ha.Name)+history("three"), "front-ports")
 	})
-	startClusterFront(t, op.Fleet, reservePorts(t)).leadsTo(one, one, three)
+	fresh := startClusterFront(t, op.Fleet, reservePorts(t))
+	says(t, fresh.at(2), replyOf(three.Settle(t), "CLUSTER", "MYSHARDID"), "CLUSTER", "MYSHARDID")
+	wantReply(t, fresh.at(1), "connection refused", "PING") // A vacant port is kept open, but never opened.
 }
 
 func TestParentOfAnOlderReleaseKeepsTheShardsPorts(t *testing.T) {
