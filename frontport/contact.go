@@ -82,7 +82,7 @@ func (f *follower) remember() {
 // checkIn reports to s, which answers when something has changed, or after its hold.
 func (f *follower) checkIn(s *source) {
 	words := []string{"SENTINEL", "FRONT", s.asked.Name, s.roster.Stamp}
-	if lost, isBelieved := f.tracker.LostFrom(s.Address); isBelieved && !f.port.isVacant() {
+	if lost, isBelieved := f.tracker.LostFrom(s.Address); isBelieved && f.port.isPortOf(s.asked) {
 		report := f.port.describe()
 		report.LostSentinels = lost
 		words = append(words, report.String())

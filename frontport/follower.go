@@ -138,6 +138,8 @@ type follower struct {
 	// shards is used only by the leader. shard is the one behind a cluster's port, or zero while none is known.
 	shards discovery.Shards
 	shard  shardlist.Named
+	// removedAt is when the list ceased to have shard there, or 0.
+	removedAt time.Duration
 	// routed becomes shard once the route leads there.
 	routed atomic.Pointer[shardlist.Named]
 

@@ -96,9 +96,14 @@ func (f *follower) followShard() {
 	}
 	shard := f.port.cluster.list.Load().Behind(f.port.distance)
 	if shard.ID != f.shard.ID && f.shard.ID != "" {
+		f.removedAt = cmp.Or(f.removedAt, f.port.now())
+		if f.port.awaitsReplies(f.removedAt) {
+			return
+		}
 		f.log.Info().Str("name", shard.Name).Msg("This port leads to another shard from now on")
 	}
 	f.shard = shard
+	f.removedAt = 0
 	f.tracker.Want(shard.ID, f.port.now())
 }
 

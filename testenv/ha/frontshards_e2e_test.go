@@ -294,3 +294,28 @@ func TestFrontPortStartsBesideAForgottenShard(t *testing.T) {
 	wantReply(t, s.at(0), "no sentinel in reach watches the shard "+forgotten.Name(), "PING")
 	wantReply(t, running.at(0), wanted[0], "CLUSTER", "MYID")
 }
+
+func TestRemovedShardKeepsItsPortUntilItHasAnswered(t *testing.T) {
+	t.Parallel()
+	c := ha.StartStrictCluster(t, ha.Options{}, 1)
+	op := &operator{Fleet: c.Shards[0], t: t, cli: testenv.Ours.Tool(t, "valkey-cli")}
+	s := startClusterFront(t, op.Fleet, reservePorts(t))
+	two := c.StartSpare(t, "two")
+	op.succeeds(append([]string{"shard", "add", "two"}, ha.Cluster(two.Servers).Addrs()...)...)
+	s.leadsTo(op.Fleet, two)
+	client, primary := talk{testenv.Connect(t, s.at(1).Addr), t}, two.Settle(t)
+	client.play("PING => PONG")
+
+	noError(t, syscall.Kill(primary.PID, syscall.SIGSTOP))
+	client.play("PUBLISH channel once")
+	for _, n := range op.Sentinels {
+		says(t, n, "OK", "SENTINEL", "REMOVE", "two")
+	}
+	testenv.Eventually(t, testenv.Patience, "the port has stayed with its shard for seconds", func() bool {
+		return strings.Contains(s.Log(), "No sentinel is in reach")
+	})
+	noError(t, syscall.Kill(primary.PID, syscall.SIGCONT))
+	client.play("=> 0")
+	s.leadsTo(op.Fleet, op.Fleet)
+	client.play("PING => PONG")
+}
