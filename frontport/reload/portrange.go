@@ -124,7 +124,7 @@ func (r *portRange) Offer() {
 
 // lend sends all sockets, with the Unix socket last.
 func (r *portRange) lend(to channel) {
-	defer to.Close()
+	defer to.Close() //nolint:errcheck // The borrower sees for itself whether all sockets have come.
 	if to.checkSameUser() != nil || to.SetDeadline(time.Now().Add(lendMax)) != nil {
 		return
 	}
