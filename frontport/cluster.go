@@ -76,7 +76,7 @@ const (
 
 // place is one port of the range.
 type place struct {
-	// port is nil until it has been started, which it never is after the release.
+	// port is nil until it has been started, which no longer happens once a reload has released this process.
 	port *port
 	// listeners have been opened, and are yet to be given to port.
 	listeners []net.Listener
@@ -185,7 +185,7 @@ func hasShard(list *shardlist.Ports, distance int) bool {
 
 var errBeyondLastPort = errors.New("there is no port above 65535")
 
-// openPort starts the port even if it cannot listen, so that the shard's sentinels hear of that.
+// openPort starts the port even if it cannot listen, so that its check-ins report the failure to the sentinels.
 func (c *cluster) openPort(p *place, distance int) (err error) {
 	if p.port == nil {
 		if p.port, err = c.service.startPort(distance, c.number(distance)); err != nil {
@@ -233,7 +233,7 @@ func (c *cluster) fitTo(ports int) {
 	}
 }
 
-// findTaken asks the newest process whether it has the ports of the shards that were added after the release.
+// findTaken asks the newest process whether it has the ports of the shards added since this one was released.
 func (c *cluster) findTaken(list *shardlist.Ports) {
 	isDue := false
 	for distance, p := range c.places {

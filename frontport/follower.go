@@ -82,10 +82,10 @@ type dialogue struct {
 	shardID string
 	// shards is the sentinel's last list of a cluster's ports, or nil.
 	shards *shardlist.Ports
+	// shardsRefusal explains why the sentinel sent no list to a port that needs one.
+	shardsRefusal string
 	// standIn is zero unless the leader is to ask about that shard, in place of the first.
 	standIn shardlist.Named
-	// shardsRefusal says why there is none, if the port needs one.
-	shardsRefusal string
 	// asking is set while a polling round or a check-in awaits its replies.
 	asking bool
 	// isCheckingIn is set if that is a check-in.

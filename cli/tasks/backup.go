@@ -33,8 +33,8 @@ type backup struct {
 	// series is the folder of dated backups. It is nil without --keep.
 	series *dumps.Series
 	draft  *dumps.Draft
-	// larger names an earlier backup that may have data which the new dump lacks, and so must be kept. It is "" if there
-	// is none.
+	// larger names an earlier backup that may have data which the new dump lacks, and so must be kept. The empty string
+	// means that no such backup exists.
 	larger string
 	// surplus describes that data in the note for the operator.
 	surplus string

@@ -20,9 +20,9 @@ import (
 )
 
 // portRange implements frontport.PortRange. Its ports open while a process runs, so the parent cannot pass them on: it
-// hears of a child's sockets only once, and may be of a release without them. Instead the process that accepts clients
-// offers them on a Unix socket in the abstract namespace, to processes of the same user. That socket is named after the
-// listener of the first port, which all processes of a front port share, and no other has.
+// receives a child's sockets only once, and may run a version that lacks these ports. Instead the process that accepts
+// clients offers them on a Unix socket in the abstract namespace, to processes of the same user. That socket is named
+// after the listener of the first port, which all processes of a front port share, and no other has.
 type portRange struct {
 	network, host string
 	// offerName is the address of the Unix socket.
@@ -86,7 +86,7 @@ func (r *portRange) Holds(port uint16) bool {
 	return isHeld
 }
 
-// listen returns a listener on the socket that is held under name, which it opens if there is none.
+// listen returns a listener on the socket that is held under name. It opens the socket on first use.
 func (r *portRange) listen(name string, open func() (net.Listener, error)) (net.Listener, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -54,8 +54,8 @@ func (m *Monitor) Stranded(name string) ([]netip.AddrPort, bool) {
 	})
 }
 
-// ShardOf returns which shard the fleet is by its servers' INFO, which is none for a plain fleet. It reports false
-// unless they have told that.
+// ShardOf returns the shard identity from the INFO of the fleet's servers. A plain fleet has the zero identity.
+// isKnown is false until their INFO shows which kind of fleet it is.
 func (m *Monitor) ShardOf(name string) (shard shardlist.Identity, isKnown bool) {
 	w := m.watches[name]
 	if w == nil {

@@ -146,7 +146,8 @@ func (s *standing) hear(from *sentinel, v *view) {
 	}
 }
 
-// isNews reports whether v supersedes what the port has been told. No other shard supersedes the agreed one.
+// isNews reports whether v supersedes the port's current view. A view of another shard does so only while the port
+// is not on the shard that the layout gives it.
 func (s *standing) isNews(v *view) bool {
 	switch {
 	case s.told == nil:

@@ -178,7 +178,7 @@ func (r *rig) newShardPorts(c *ha.StrictCluster) (ports []*process) {
 func (r *rig) startShardFront(p *process, c *ha.StrictCluster, more ...string) error {
 	// Linux divides the CPU among sessions first. As in a fleet, the front port has a part of its own.
 	p.child.Detached = true
-	// The sentinels of an earlier run may have had the same ports.
+	// The fleet may reuse the sentinel ports of a fleet that has stopped.
 	p.env = []string{"STATE_DIRECTORY=" + c.Shards[0].Dir}
 	arguments := []string{
 		"front", "--keep-sessions", "--name", ha.Name, "--port", p.port,
