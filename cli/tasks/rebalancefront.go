@@ -2,11 +2,14 @@ package tasks
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
+	"valkey/cli/remote"
 	"valkey/cli/sentinels"
+	"valkey/protocol/shardlist"
 )
 
 // checkFrontPorts fails while a front port whose clients use source could not follow them to target. A front port opens
@@ -55,4 +58,56 @@ func (t *reshaping) awaitFrontPorts(ctx context.Context, p *plan, source, target
 			strings.Join(slices.Compact(skipped), ", "), target.name)
 	}
 	return nil
+}
+
+// frontPortsThatBeginWith returns the front ports whose first port the leaving shard has. New clients may know no other.
+func (t *removal) frontPortsThatBeginWith() ([]sentinels.FrontPort, error) {
+	all, staying := t.dir.presentSentinels(), t.staying()[0].name
+	ports := slices.DeleteFunc(frontPortsAt(all, staying), func(p sentinels.FrontPort) bool { return !p.ServesCluster })
+	if len(ports) == 0 { // The question below would make the sentinels keep a list.
+		return nil, nil
+	}
+	var failures []error
+	for _, s := range all {
+		list, err := shardPortsAt(s, staying)
+		switch {
+		case err != nil:
+			failures = append(failures, err)
+		case list.Shards[0].Name == t.leaving, list.Shards[0].ID == t.leaving:
+			return ports, nil
+		default:
+			return nil, nil
+		}
+	}
+	return nil, fmt.Errorf("no sentinel says which shard has the first of the front ports' ports: %w",
+		errors.Join(failures...))
+}
+
+func shardPortsAt(sentinel *remote.Node, name string) (*shardlist.Ports, error) {
+	reply, err := sentinel.Repeatable("SENTINEL", "FRONT-SHARDS", name)
+	if err != nil {
+		return nil, err
+	}
+	return shardlist.ParsePorts(string(reply.Str))
+}
+
+// checkFirstPort fails if the removal would leave a front port's first port without a shard.
+func (t *removal) checkFirstPort() error {
+	ports, err := t.frontPortsThatBeginWith()
+	for _, p := range ports {
+		if !t.opts.skips(p.IP) {
+			return fmt.Errorf("%s has the first port of the front port on %s, which new clients need to start. Remove "+
+				"another shard instead, or replace the servers of this one. If the clients there know another port too, "+
+				"add --skip %[2]s", t.leaving, p.IP)
+		}
+	}
+	return err
+}
+
+// noteFirstPort is checkFirstPort for a dead shard, whose port serves nobody as it is.
+func (t *removal) noteFirstPort(p *plan) {
+	if ports, _ := t.frontPortsThatBeginWith(); len(ports) > 0 { // The other shards must not wait for a note.
+		p.note("%s has the first port of the front ports. Clients that know no other port cannot start until you have "+
+			"run shard add, since the next new shard takes that port", t.leaving)
+	}
 }

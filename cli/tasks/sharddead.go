@@ -56,6 +56,7 @@ func planDeadRemoval(ctx context.Context, r *runner, name string) (*plan, error)
 	if err := t.addTakeover(p, id); err != nil {
 		return nil, err
 	}
+	t.noteFirstPort(p)
 	return p, t.addForgetting(p)
 }
 

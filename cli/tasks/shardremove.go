@@ -37,6 +37,9 @@ func planShardRemove(ctx context.Context, r *runner, args []string) (*plan, erro
 	if err := t.checkRemovable(); err != nil {
 		return nil, err
 	}
+	if err := t.checkFirstPort(); err != nil {
+		return nil, err
+	}
 	leaver := c.named(name)
 	shards, err := shardsOnBus(leaver.speaker)
 	if err != nil {

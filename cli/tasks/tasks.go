@@ -200,7 +200,7 @@ func table() options.Table[settings] {
 			Set: options.Text(func(s *settings) *string { return &s.command })},
 		{Names: "--skip", Value: "<host,...>", Text: "rolling: machines that are done already. cut-over, go-back: " +
 			"machines whose failed connections or logins do not stop the task. rebalance, shard remove: machines whose " +
-			"front ports need not serve the target of a move.",
+			"front ports need not serve the target of a move, or keep a shard on their first port.",
 			Set: options.Text(func(s *settings) *string { return &s.skip })},
 		{Names: "--dead", Text: "shard remove: the shard's servers are gone for good, so give up its keys. " +
 			"cut-over: the old server is stopped, so go on with what the fleet has.",
