@@ -6,7 +6,6 @@ import (
 	"maps"
 	"math"
 	"net"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -32,8 +31,8 @@ type ClusterOptions struct {
 type PortRange interface {
 	// Listen may be repeated for a port.
 	Listen(port uint16) (net.Listener, error)
-	// Holds reports whether the port is open already, as after a reload.
-	Holds(port uint16) bool
+	// Drop gives a port up, apart from the listeners that Listen has returned.
+	Drop(port uint16)
 	// Offer lets the next process take the ports over.
 	Offer()
 	// Release gives the ports up, apart from the listeners that Listen has returned.
@@ -159,7 +158,10 @@ func (p *place) isDue() bool { return !p.isOpen && time.Since(p.triedAt) >= reop
 func (c *cluster) openPorts(list *shardlist.Ports) {
 	before := len(c.service.ports())
 	for distance, p := range c.places {
-		if !p.isDue() || !hasShard(list, distance) && !c.holds(distance) { // A vacant port may be another program's.
+		if list.IsVacant(distance) && p.port == nil { // Nobody would accept the clients of a port that a reload has passed on.
+			c.drop(distance)
+		}
+		if !p.isDue() || list.IsVacant(distance) {
 			continue
 		}
 		p.triedAt = time.Now()
@@ -175,12 +177,10 @@ func (c *cluster) openPorts(list *shardlist.Ports) {
 	}
 }
 
-func (c *cluster) holds(distance int) bool {
-	return !slices.ContainsFunc(c.options.Ranges, func(r PortRange) bool { return !r.Holds(c.number(distance)) })
-}
-
-func hasShard(list *shardlist.Ports, distance int) bool {
-	return distance < len(list.Shards) && list.Shards[distance] != shardlist.Named{}
+func (c *cluster) drop(distance int) {
+	for _, r := range c.options.Ranges {
+		r.Drop(c.number(distance))
+	}
 }
 
 var errBeyondLastPort = errors.New("there is no port above 65535")
@@ -209,7 +209,7 @@ func (c *cluster) openPort(p *place, distance int) (err error) {
 }
 
 func (c *cluster) logOpening(p *place, list *shardlist.Ports, distance int, err error) {
-	log, port, name := &c.service.options.Log, int(c.service.number)+distance, list.Behind(distance).Name
+	log, port, name := &c.service.options.Log, int(c.service.number)+distance, list.Shards[distance].Name
 	switch {
 	case err == nil:
 		log.Info().Int("port", port).Str("name", name).Msg("A shard's port is open")
@@ -237,7 +237,7 @@ func (c *cluster) fitTo(ports int) {
 func (c *cluster) findTaken(list *shardlist.Ports) {
 	isDue := false
 	for distance, p := range c.places {
-		isDue = isDue || p.isDue() && hasShard(list, distance)
+		isDue = isDue || p.isDue() && !list.IsVacant(distance)
 	}
 	if !isDue {
 		return
@@ -287,7 +287,7 @@ func (c *cluster) describe(list *shardlist.Ports) *checkin.Cluster {
 	report := &checkin.Cluster{Version: list.Version}
 	for distance, shard := range list.Shards {
 		p := c.places[distance]
-		if hasShard(list, distance) && (!p.isOpen || c.phase != released && !p.port.serves(shard)) {
+		if !list.IsVacant(distance) && (!p.isOpen || c.phase != released && !p.port.serves(shard)) {
 			report.Unserved = append(report.Unserved, uint16(distance))
 		}
 	}

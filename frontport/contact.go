@@ -13,7 +13,11 @@ import (
 // publishContact replaces f.contact, and tells the prober.
 func (f *follower) publishContact() {
 	c, fleet := new(f.tracker.Contact(f.port.now())), f.tracker.Fleet()
-	f.port.prober.follow(f.scene(c, &fleet))
+	scene := f.scene(c, &fleet)
+	if f.isRemoved {
+		scene = scene.OfRemovedShard()
+	}
+	f.port.prober.follow(scene)
 	if before := f.contact.Swap(c); c.IsStranded && !before.IsStranded {
 		f.log.Error().Str("cause", f.tracker.Troubles()).Msg("No sentinel is in reach, so a failover would not be followed")
 	}

@@ -16,7 +16,11 @@ const (
 		"local client; have the sentinels monitor it by another address")
 )
 
-var errNoAnswer = errors.New("the server does not answer")
+var (
+	errNoAnswer = errors.New("the server does not answer")
+	// errHangsUp is never sent; see route.hangsUp.
+	errHangsUp = errors.New("the port has no shard")
+)
 
 func errFailed(cause error) resp.Error {
 	return resp.Error("ERR The front port cannot forward the connection: " + cause.Error())

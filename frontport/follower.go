@@ -27,6 +27,9 @@ type route struct {
 	primary string
 	// why explains why no primary is known, if primary is "".
 	why string
+	// hangsUp is set if none will come, as for a removed shard. Clients are then closed without a reply, on which cluster
+	// libraries ask another node.
+	hangsUp bool
 	// ctx ends when another route replaces this one.
 	ctx context.Context
 	end context.CancelFunc
@@ -135,11 +138,11 @@ type follower struct {
 	memory  memory
 	contact atomic.Pointer[discovery.Contact]
 
-	// shards is used only by the leader. shard is the one behind a cluster's port, or zero while none is known.
+	// shards is used only by the leader. shard is the one that a cluster's port asks about, or zero while none is known.
 	shards discovery.Shards
 	shard  shardlist.Named
-	// removedAt is when the list ceased to have shard there, or 0.
-	removedAt time.Duration
+	// isRemoved is set if the port's own shard has been removed. The route then never leads to shard.
+	isRemoved bool
 	// routed becomes shard once the route leads there.
 	routed atomic.Pointer[shardlist.Named]
 
@@ -492,16 +495,11 @@ func (f *follower) conclude(s *source, address string) {
 // publish replaces f.route, the destination of new connections, if the sentinels' views yield another primary, or
 // another reason for having none.
 func (f *follower) publish(ctx context.Context) {
-	old, next := f.route.Load(), &route{}
+	old := f.route.Load()
 	if old == nil {
 		old = &route{end: func() {}}
 	}
-	next.primary = f.tracker.Primary()
-	if next.primary == "" {
-		next.why = f.tracker.Troubles()
-	} else if next.why = f.lacksShard(); next.why != "" {
-		next.primary = ""
-	}
+	next := f.nextRoute(old)
 	if next.primary == old.primary && next.why == old.why {
 		return
 	}
@@ -512,10 +510,14 @@ func (f *follower) publish(ctx context.Context) {
 		f.moved(old)
 		f.publishContact()
 	}
-	if next.primary == "" {
+	switch {
+	case next.hangsUp:
+		f.log.Warn().Msg("The shard of this port has been removed, and no longer answers; the port closes its clients")
+	case next.primary == "":
 		return
+	default:
+		f.log.Warn().Str("primary", next.primary).Msg("Forwarding to a new primary")
 	}
-	f.log.Warn().Str("primary", next.primary).Msg("Forwarding to a new primary")
 	if f.options.HasFleet != nil {
 		f.options.HasFleet.Store(true)
 	}

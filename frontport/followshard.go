@@ -10,7 +10,7 @@ import (
 )
 
 // This file has what a follower does for a port of a cluster. The follower of the first port, the leader, also asks the
-// sentinels for the list of ports. Each follower then follows the shard that the list puts behind its port.
+// sentinels for the list of ports. Each follower then follows the shard that has its port in the list.
 
 func (f *follower) isLeader() bool { return f.port.cluster != nil && f.port.distance == 0 }
 
@@ -37,19 +37,6 @@ func (f *follower) findStandIn(s *source) (isFound bool) {
 		}
 	}
 	return false
-}
-
-// lacksShard returns why the leader must not use the tracker's primary, which may be another shard's, or "".
-func (f *follower) lacksShard() string {
-	switch {
-	case !f.isLeader():
-		return ""
-	case f.shards.List() == nil:
-		return f.tracker.Troubles()
-	case f.routed.Load() == nil && !f.tracker.HasWanted():
-		return "no sentinel in reach watches the shard " + f.shard.Name
-	}
-	return ""
 }
 
 func (f *follower) askForShards(s *source) {
@@ -89,28 +76,42 @@ func (f *follower) reviewShards() {
 	}
 }
 
-// followShard takes up the shard that the list in force puts behind the port.
+// followShard takes up what the list in force says about the port.
 func (f *follower) followShard() {
 	if f.port.cluster == nil || f.port.cluster.list.Load() == nil {
 		return
 	}
-	shard := f.port.cluster.list.Load().Behind(f.port.distance)
-	if shard.ID != f.shard.ID && f.shard.ID != "" {
-		f.removedAt = cmp.Or(f.removedAt, f.port.now())
-		if f.port.awaitsReplies(f.removedAt) {
-			return
-		}
-		f.log.Info().Str("name", shard.Name).Msg("This port leads to another shard from now on")
+	list := f.port.cluster.list.Load()
+	f.shard, f.isRemoved = list.AskedAt(f.port.distance), list.IsVacant(f.port.distance)
+	f.tracker.Want(f.shard.ID, f.port.now())
+}
+
+// nextRoute returns what is to replace old, without a context. The port of a removed shard stays with its last primary,
+// which redirects the clients that have an old table of slots, and hangs up once that server is gone.
+func (f *follower) nextRoute(old *route) *route {
+	switch {
+	case f.isRemoved && (old.primary == "" || f.hasLeftCluster() || f.port.isPrimaryGone()):
+		return &route{why: "the shard of this port has been removed", hangsUp: true}
+	case f.isRemoved, (old.primary != "" || old.hangsUp) && !f.tracker.HasWanted():
+		return old
+	case f.tracker.Primary() == "", f.isLeader() && f.shards.List() == nil:
+		return &route{why: f.tracker.Troubles()}
+	case !f.tracker.HasWanted():
+		return &route{why: "no sentinel in reach watches the shard " + f.shard.Name}
 	}
-	f.shard = shard
-	f.removedAt = 0
-	f.tracker.Want(shard.ID, f.port.now())
+	return &route{primary: f.tracker.Primary()}
+}
+
+// hasLeftCluster reports whether the list in force is of another cluster than the route, as after a rebuild.
+func (f *follower) hasLeftCluster() bool {
+	routed := f.routed.Load()
+	return routed != nil && routed.Cluster() != f.shard.Cluster()
 }
 
 // publishShard is due after the route has been published.
 func (f *follower) publishShard() {
 	routed := f.routed.Load()
-	if f.shard != (shardlist.Named{}) && f.tracker.HasWanted() && (routed == nil || *routed != f.shard) {
+	if f.shard != (shardlist.Named{}) && !f.isRemoved && f.tracker.HasWanted() && (routed == nil || *routed != f.shard) {
 		f.routed.Store(new(f.shard))
 	}
 }
@@ -121,7 +122,7 @@ func (f *follower) name() string {
 		return routed.Name
 	}
 	if c := f.port.cluster; c != nil && c.list.Load() != nil {
-		return c.list.Load().Behind(f.port.distance).Name
+		return c.list.Load().AskedAt(f.port.distance).Name
 	}
 	return f.options.Name
 }

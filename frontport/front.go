@@ -273,6 +273,9 @@ func (f *port) reach(ctx context.Context, client net.Conn, connect func(r *route
 	for {
 		r := f.follower.route.Load()
 		t := f.timeouts() // A client may have come before the first answer of a sentinel.
+		if r.hangsUp {
+			return errHangsUp
+		}
 		why := r.why
 		if r.primary != "" {
 			err := connect(r, max(core.DialPause, t.Wait-time.Since(began)))
@@ -303,6 +306,9 @@ func (f *port) reach(ctx context.Context, client net.Conn, connect func(r *route
 // is reset, which may destroy the reply. So the input is discarded for a moment first.
 func (f *port) turnAway(client net.Conn, why error) {
 	defer client.Close()
+	if errors.Is(why, errHangsUp) {
+		return
+	}
 	_ = client.SetDeadline(time.Now().Add(core.LingerMax)) // This fails only if the client has gone.
 	_, err := client.Write(f.refusal(addressOf(client.RemoteAddr()).String(), why))
 	defer f.lingering.Add(-1)

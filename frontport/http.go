@@ -107,6 +107,9 @@ func (s *service) readinessOf(number string, isForAccepting bool) web.Verdict {
 }
 
 func (f *port) readiness(isForAccepting bool) (v web.Verdict) {
+	if r := f.follower.route.Load(); r.hangsUp {
+		return web.Failed(r.why)
+	}
 	if f.isClosed.Load() {
 		return web.Failed("the port cannot be opened")
 	}

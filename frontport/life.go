@@ -27,9 +27,10 @@ const (
 	vacantEvery = 50 * time.Millisecond
 )
 
-// awaitPrimary waits until the sentinels have named a primary. It returns false if ctx ends first.
+// awaitPrimary waits until the sentinels have named a primary, or have shown that the port gets none. It returns false
+// if ctx ends first.
 func (f *port) awaitPrimary(ctx context.Context) bool {
-	for f.follower.route.Load().primary == "" {
+	for r := f.follower.route.Load(); r.primary == "" && !r.hangsUp; r = f.follower.route.Load() {
 		select {
 		case <-ctx.Done():
 			return false

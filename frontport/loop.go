@@ -118,6 +118,9 @@ func (l *loop) run(ctx context.Context) {
 				a.accept()
 			}
 		}
+		if l.route.hangsUp {
+			l.pool.Close()
+		}
 		l.watchWait = l.ownLinks.failForgotten()
 		l.pool.EndTurn()
 		l.dispatcher.port.prober.replied(l.pool.HeardAt)

@@ -1,8 +1,6 @@
 package frontport
 
 import (
-	"errors"
-	"syscall"
 	"time"
 
 	"valkey/frontport/core"
@@ -10,13 +8,13 @@ import (
 	"valkey/protocol/shardlist"
 )
 
-// isVacant reports whether the port leads to a shard that has another port of its own.
+// isVacant reports whether the port's shard has been removed.
 func (f *port) isVacant() bool {
 	if f.cluster == nil {
 		return false
 	}
 	list := f.cluster.list.Load()
-	return list != nil && !hasShard(list, f.distance)
+	return list != nil && list.IsVacant(f.distance)
 }
 
 // isPortOf reports whether the port is that primary's own. It reports to no other, under which the sentinels would
@@ -26,23 +24,13 @@ func (f *port) isPortOf(primary shardlist.Named) bool {
 		return true
 	}
 	list := f.cluster.list.Load()
-	return list != nil && hasShard(list, f.distance) && list.Shards[f.distance] == primary
+	return list != nil && !list.IsVacant(f.distance) && list.Shards[f.distance] == primary
 }
 
-// awaitsReplies reports whether the primary of a shard that was removed at a time may still owe replies. No other shard
-// could tell whether those requests have run, so the port stays with it through an outage, for up to the wait.
-func (f *port) awaitsReplies(removedAt time.Duration) bool {
-	pools := &f.stats.pools
-	hasAnswered := time.Duration(f.prober.repliedAt.Load()) > removedAt && pools[core.SilentLinks].Load() == 0 &&
-		pools[core.Detached].Load() == 0
-	isGone, silentSince := false, removedAt
-	f.prober.use(func(t *paths.Table, _ time.Duration) {
-		if last, since := t.Failure(); last.Result != paths.Serving {
-			isGone = errors.Is(last.Cause, syscall.ECONNREFUSED) || last.Result == paths.Unavailable
-			silentSince = min(since, removedAt)
-		}
-	})
-	return pools[core.Sessions].Load() > 0 && !hasAnswered && !isGone && f.now()-silentSince < f.timeouts().Wait
+// isPrimaryGone reports whether a removed shard's last primary has stopped serving.
+func (f *port) isPrimaryGone() (isGone bool) {
+	f.prober.use(func(t *paths.Table, now time.Duration) { isGone = t.IsPrimaryGone(f.timeouts().Wait, now) })
+	return isGone
 }
 
 // serves reports whether the port leads to the primary of a shard, which has answered its last probe and would keep

@@ -79,11 +79,14 @@ func (r *portRange) Listen(port uint16) (net.Listener, error) {
 	return r.listen(name, func() (net.Listener, error) { return listenTCP(r.network, net.JoinHostPort(r.host, name)) })
 }
 
-func (r *portRange) Holds(port uint16) bool {
+func (r *portRange) Drop(port uint16) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	_, isHeld := r.held[strconv.Itoa(int(port))]
-	return isHeld
+	name := strconv.Itoa(int(port))
+	if socket, isHeld := r.held[name]; isHeld {
+		sockets{name: socket}.close()
+		delete(r.held, name)
+	}
 }
 
 // listen returns a listener on the socket that is held under name. It opens the socket on first use.

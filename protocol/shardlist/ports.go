@@ -29,20 +29,23 @@ var errMalformedPorts = errors.New("the list of the shards' ports is malformed")
 // Named is a shard with the name under which the sentinels watch it.
 type Named struct{ ID, Name string }
 
+// Cluster returns the ID of the shard's cluster, or "" for a fleet that is no shard.
+func (n Named) Cluster() string { return Identity{ID: n.ID}.Cluster() }
+
 // Ports says which port each shard of a cluster has on the front ports (docs/adr/0029-a-port-for-each-shard.md). It is
 // immutable.
 type Ports struct {
 	// Version grows with each change. It is 0 for a list that the sentinels have not agreed on, which has a single fleet.
 	Version uint64
-	// Shards is indexed by the distance from a front port's --port. The place of a removed shard stays zero, since
-	// clients may still be connected there. A fleet that is no shard yet has no ID.
+	// Shards is indexed by the distance from a front port's --port. The place of a removed shard is zero, or vacant.
+	// A fleet that is no shard yet has no ID.
 	Shards []Named
 	// Former has the names that shards of the cluster once had.
 	Former []string
 }
 
 // Cluster returns the ID of the cluster, or "" for a fleet that is no shard.
-func (p *Ports) Cluster() string { return Identity{ID: p.first().ID}.Cluster() }
+func (p *Ports) Cluster() string { return p.first().Cluster() }
 
 func (p *Ports) first() Named {
 	if i := slices.IndexFunc(p.Shards, func(s Named) bool { return s != Named{} }); i >= 0 {
@@ -51,13 +54,19 @@ func (p *Ports) first() Named {
 	return Named{}
 }
 
-// Behind returns the shard that the port at a distance leads to. A vacant port leads to the first shard, which
-// redirects the clients that still come there. Some libraries would otherwise never learn that the slots have moved.
-func (p *Ports) Behind(distance int) Named {
-	if distance < len(p.Shards) && p.Shards[distance] != (Named{}) {
-		return p.Shards[distance]
+// IsVacant reports whether no shard has the port at a distance.
+func (p *Ports) IsVacant(distance int) bool {
+	return distance >= len(p.Shards) || p.Shards[distance] == Named{}
+}
+
+// AskedAt returns the shard about which the port at a distance asks the sentinels. A vacant port asks about the first
+// shard, which keeps it in touch with them, but must send no client there: one with an old table of slots would count
+// that shard twice.
+func (p *Ports) AskedAt(distance int) Named {
+	if p.IsVacant(distance) {
+		return p.first()
 	}
-	return p.first()
+	return p.Shards[distance]
 }
 
 // Knows reports whether a shard of the cluster has that name, or once had it.
@@ -74,7 +83,8 @@ func hasID(shards []Named, id string) bool {
 }
 
 // Updated returns the list for a cluster of which the sentinels watch these shards. That is p itself if nothing has
-// changed. New shards take the next ports, in the given order.
+// changed. New shards take the next ports, in the given order. Of the vacant ports only the first is used again, since
+// new clients need that one.
 //
 // isWhole reports whether the watched shards own all slots. Until then any other shard keeps its port: the sentinels
 // may only have forgotten it, and it still serves.
@@ -86,7 +96,11 @@ func (p *Ports) Updated(watched []Named, isWhole func() bool) *Ports {
 		}
 	}
 	for _, s := range watched {
-		if !hasID(next.Shards, s.ID) && len(next.Shards) < PortsMax {
+		switch {
+		case hasID(next.Shards, s.ID):
+		case len(next.Shards) > 0 && next.IsVacant(0):
+			next.Shards[0] = s
+		case len(next.Shards) < PortsMax:
 			next.Shards = append(next.Shards, s)
 		}
 	}

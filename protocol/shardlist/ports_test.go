@@ -30,6 +30,7 @@ func TestPortsFollowTheShards(t *testing.T) {
 		"one is added":                 {[]Named{d, c, b, a}, whole, []Named{a, b, c, d}, nil},
 		"one is removed":               {[]Named{b, c}, whole, []Named{{}, b, c}, []string{"a"}},
 		"a vacant port is not reused":  {[]Named{a, c, d}, whole, []Named{a, {}, c, d}, []string{"b"}},
+		"the first port is reused":     {[]Named{b, c, d}, whole, []Named{d, b, c}, []string{"a"}},
 		"one is forgotten":             {[]Named{a, c, d}, partial, []Named{a, b, c, d}, nil},
 		"one is watched by a new name": {[]Named{a, named(2, "x"), c}, partial, []Named{a, named(2, "x"), c}, []string{"b"}},
 		"one is made anew":             {[]Named{a, c, named(9, "b")}, partial, []Named{a, named(9, "b"), c}, nil},
@@ -45,10 +46,10 @@ func TestPortsFollowTheShards(t *testing.T) {
 	}
 }
 
-func TestVacantPortLeadsToTheFirstShard(t *testing.T) {
+func TestVacantPortAsksAboutTheFirstShard(t *testing.T) {
 	b, c := named(2, "b"), named(3, "c")
 	p := &Ports{Version: 1, Shards: []Named{{}, b, c}}
-	if got := []Named{p.Behind(0), p.Behind(1), p.Behind(2), p.Behind(3)}; !slices.Equal(got, []Named{b, b, c, b}) {
+	if got := []Named{p.AskedAt(0), p.AskedAt(1), p.AskedAt(2), p.AskedAt(3)}; !slices.Equal(got, []Named{b, b, c, b}) {
 		t.Error(got)
 	}
 }

@@ -12,7 +12,7 @@ type client struct {
 	machine *machine
 	ports   []*frontPort
 	turn    int
-	// distance says which port of a cluster it uses. It stays there, whichever shard is behind that.
+	// distance says which port of a cluster it uses. It stays there, even if its shard is removed.
 	distance int
 	// timeout is how long it waits for a reply or a message, or 0 for ever.
 	timeout time.Duration

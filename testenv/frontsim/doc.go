@@ -43,7 +43,7 @@
 //
 //	apart.go       a write to a healthy shard takes a few round trips, whatever happens to the others
 //	portlists.go   each link has the list of ports before a request runs on it, and soon after a change
-//	places.go      a shard keeps its port, and each port leads to the primary of the shard that is agreed for it
+//	places.go      a shard keeps its port, and each port leads to the primary of its own shard, and to no other
 //
 // They read the contract like this:
 //
@@ -61,5 +61,6 @@
 //   - /ready must fail by the end of the wait, when the first new client is turned away. That wait begins
 //     anew when a port goes to another shard.
 //   - When a port goes to another shard, a session may be closed if that shard cannot prove which requests have run.
+//   - The port of a removed shard may close all clients after any trouble, and must once that shard's servers have stopped.
 //   - A port that reaches no current sentinel is judged by the shard that it was last told of.
 package frontsim

@@ -15,8 +15,12 @@ import (
 type follower struct {
 	tracker discovery.Tracker
 	sources []*source
-	// shard is the one behind a cluster's port, or zero while none is known.
+	// shard is the one that a cluster's port asks about, or zero while none is known.
 	shard shardlist.Named
+	// isRemoved is set if the port's own shard has been removed, and hangsUp once it has given that shard's primary up.
+	isRemoved, hangsUp bool
+	// chosen is the address of the primary to forward to, or "".
+	chosen string
 }
 
 // source is an address at which a sentinel is asked.
@@ -164,6 +168,7 @@ func (r *servicePort) publish() {
 		r.port.learned = checkin.Fleet{}
 	}
 	r.reviewShards()
+	r.chooseRoute()
 	r.followScene()
 	if r.primary() != r.route {
 		r.turnWithin(turnTime)

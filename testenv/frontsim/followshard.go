@@ -8,7 +8,7 @@ import (
 )
 
 // This file is the shell around the real discovery.Shards. The follower of a cluster's first port, the leader, also
-// takes the sentinels' lists. Each follower then asks about the shard that the list in force puts behind its port.
+// takes the sentinels' lists. Each follower then asks about the shard that has its port in the list in force.
 
 func (r *servicePort) isLeader() bool { return r.w.shape.isCluster && r.distance == 0 }
 
@@ -33,18 +33,26 @@ func (r *servicePort) reviewShards() {
 
 func (r *servicePort) followShard() {
 	if list := r.shards.List(); list != nil {
-		r.shard = list.Behind(r.distance)
+		r.shard, r.isRemoved = list.AskedAt(r.distance), list.IsVacant(r.distance)
 		r.tracker.Want(r.shard.ID, r.w.Now)
 	}
 }
 
-// primary returns the server to forward to, or nil.
-func (r *servicePort) primary() *server {
-	if r.isLeader() && r.shards.List() == nil {
-		return nil
+// chooseRoute sets r.chosen and r.hangsUp, as the product's follower.nextRoute does.
+func (r *servicePort) chooseRoute() {
+	switch {
+	case r.isRemoved && (r.chosen == "" || r.hasLeftCluster() || r.paths.IsPrimaryGone(r.pool.Timeouts.Wait, r.w.Now)):
+		r.chosen, r.hangsUp = "", true
+	case r.isRemoved, !r.tracker.HasWanted(), r.isLeader() && r.shards.List() == nil:
+	default:
+		r.chosen, r.hangsUp = r.tracker.Primary(), false
 	}
-	return r.w.byAddress[r.tracker.Primary()]
 }
+
+func (r *servicePort) hasLeftCluster() bool { return r.primary().shard.Cluster() != r.shard.Cluster() }
+
+// primary returns the server to forward to, or nil.
+func (r *servicePort) primary() *server { return r.w.byAddress[r.chosen] }
 
 // followCluster is due in each turn of the event loop, before the route is looked at.
 func (r *servicePort) followCluster() {

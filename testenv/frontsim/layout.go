@@ -51,10 +51,16 @@ func (f *fleet) agree() {
 
 func portNumber(distance int) uint16 { return uint16(frontPortNumber + distance) }
 
-// behind returns the shard that a port should lead to. For a vacant one, that is the shard with the lowest port.
+// behind returns the shard that has a port, or that had it last.
 func (l *layout) behind(distance int) *shard {
-	if distance < len(l.shards) && l.shards[distance] != nil {
-		return l.shards[distance]
+	for _, earlier := range slices.Backward(l.fleet.layouts[:l.number+1]) {
+		if !earlier.isVacant(distance) {
+			return earlier.shards[distance]
+		}
 	}
-	return l.shards[slices.IndexFunc(l.shards, func(s *shard) bool { return s != nil })]
+	return nil
+}
+
+func (l *layout) isVacant(distance int) bool {
+	return distance >= len(l.shards) || l.shards[distance] == nil
 }

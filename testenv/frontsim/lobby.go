@@ -75,8 +75,10 @@ func (r *servicePort) turnAway(hasFailed bool) {
 		isOver := r.w.Now-client.acceptedAt >= r.pool.Timeouts.Wait || hasFailed && client.HasHungUp()
 		if isOver {
 			client.Write(r.Refusal(client.socket.peer.address, errNoPrimary))
+		}
+		if isOver || r.hangsUp {
 			client.Close()
 		}
-		return isOver
+		return isOver || r.hangsUp
 	})
 }

@@ -36,7 +36,7 @@ func (s *standing) hasFollowed(changedAt, then time.Duration) bool {
 // placedAt returns since when the agreed layouts have put the same shard behind a port.
 func (f *fleet) placedAt(distance int) (at time.Duration) {
 	for _, l := range slices.Backward(f.layouts) {
-		if l.behind(distance) != f.layout().behind(distance) {
+		if l.behind(distance) != f.layout().behind(distance) || l.isVacant(distance) != f.layout().isVacant(distance) {
 			break
 		}
 		at = l.agreedAt
@@ -59,11 +59,34 @@ func (w *world) judgePlace(r *servicePort) {
 	if r.distance == 0 && s.hasFollowed(l.agreedAt, w.Now) && r.port.machine.listeners[last] == nil {
 		w.fail(portsFollow, "%v has not opened port %d", r.service, last)
 	}
-	want := l.behind(r.distance)
-	if r.isPlaced(w.Now) && s.hasFollowed(want.promotedAt, w.Now) && r.route != want.primary {
+	switch want := l.behind(r.distance); {
+	case !r.isPlaced(w.Now):
+	case l.isVacant(r.distance):
+		w.judgeVacant(r, want)
+	case s.hasFollowed(want.promotedAt, w.Now) && r.route != want.primary:
 		w.fail(portsFollow, "%v forwards to %v, and not to %v", r, r.route, want.primary)
 	}
 }
+
+// judgeVacant looks at a port that removed has had, which is nil if no shard of the fleet has.
+func (w *world) judgeVacant(r *servicePort, removed *shard) {
+	s := &r.standing
+	if r.route != nil && !r.route.shard.isRemoved {
+		w.fail(portsFollow, "%v forwards to %v, although its shard has been removed", r, r.route)
+	}
+	if removed == nil || !removed.isStopped || min(s.wayless.heldFor(w.Now), s.stalled.freeFor(w.Now)) < w.hangUpMax() {
+		return
+	}
+	w.count(hungUp)
+	for _, c := range s.clients {
+		if w.Now-c.far.openedAt > time.Second && !c.far.isClosed {
+			w.fail(portsFollow, "%v keeps %v, although the servers of its removed shard have stopped", r, c)
+		}
+	}
+}
+
+// hangUpMax is how long a port may take to give a removed shard up. A routine probe has to fail first.
+func (w *world) hangUpMax() time.Duration { return recoveryMax + w.shape.wait() + noticeMax }
 
 // judgeShard is called when a request runs.
 func (w *world) judgeShard(r *request, on *server) {

@@ -134,6 +134,10 @@ func (r *servicePort) turn() {
 	for _, job := range jobs {
 		job()
 	}
+	if r.hangsUp {
+		r.pool.Close()
+		r.turnAway(true)
+	}
 	r.pool.EndTurn()
 	r.turnWithin(max(r.pool.Patience(), time.Millisecond))
 }
@@ -147,11 +151,15 @@ func (r *servicePort) followRoute() {
 	}
 	r.w.Logf("%v forwards to %v", r, next)
 	r.route = next
-	r.w.judgeChoice(r, next.shard.fleet)
+	noPrimary := errNoPrimary
+	if next != nil {
+		noPrimary = nil
+		r.w.judgeChoice(r, next.shard.fleet)
+	}
 	for _, d := range slices.Clone(r.dials) {
 		d.fail(errRouteEnded)
 	}
-	r.pool.Reroute(nil)
+	r.pool.Reroute(noPrimary)
 	r.keepsSessions = false
 	r.turnAway(true)
 	r.inquire()

@@ -17,11 +17,15 @@ const refreshMax = 300 * time.Millisecond
 // followScene is due after each change of what the sentinels say, and a few times a second.
 func (r *servicePort) followScene() {
 	contact, fleet := r.tracker.Contact(r.w.Now), r.tracker.Fleet()
-	r.paths.Follow(paths.Scene{
-		Primary: r.tracker.Primary(), Servers: fleet.Servers, UsesTLS: r.w.shape.usesTLS,
+	scene := paths.Scene{
+		Primary: r.chosen, Servers: fleet.Servers, UsesTLS: r.w.shape.usesTLS,
 		CanAsk: fleet.Group != "" || r.keepsSessions, IsStranded: contact.IsStranded,
 		LacksMajority: 2*contact.Reached <= contact.Known,
-	}, r.w.Now)
+	}
+	if r.isRemoved {
+		scene = scene.OfRemovedShard()
+	}
+	r.paths.Follow(scene, r.w.Now)
 	if r.metrics[core.SilentLinks] > 0 {
 		r.paths.Doubt(paths.ProbeEvery)
 	}

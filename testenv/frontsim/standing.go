@@ -17,6 +17,8 @@ type standing struct {
 	shard *shard
 	// replacedAt is when that last took the place of another shard of the fleet, or 0.
 	replacedAt time.Duration
+	// mayHangUp is set from the port's first trouble after the removal of its shard, until it is told of a new one.
+	mayHangUp bool
 	// option is the fleet that the options have led to ever since the start, or nil.
 	option *fleet
 	// learned is the fleet that the front port had been told of before the start, or nil.
@@ -106,11 +108,12 @@ func newStanding(r *servicePort) standing {
 	if r.distance > 0 { // A further port must stay with the fleet of the first.
 		first := r.first()
 		s = standing{
-			of: r, fleet: first.primary().shard.fleet, hasChosen: true, chosenAt: r.w.Now,
+			of: r, fleet: r.w.byAddress[first.tracker.Primary()].shard.fleet, hasChosen: true, chosenAt: r.w.Now,
 			orphaned: slices.Clone(first.standing.orphaned),
 		}
 	}
 	s.shard = s.fleet.layout().behind(r.distance)
+	s.mayHangUp = s.shard.isRemoved
 	s.disturb()
 	return s
 }
@@ -136,7 +139,7 @@ func (s *standing) hear(from *sentinel, v *view) {
 	if from.fleet != s.fleet {
 		return
 	}
-	if s.isNews(v) {
+	if s.isNews(v) && !s.isAboutOther(v) {
 		s.severedAt = s.of.w.Now
 		s.told, s.toldEpoch = v.primary, v.epoch
 	}
@@ -144,6 +147,11 @@ func (s *standing) hear(from *sentinel, v *view) {
 		r, members := s.of, slices.Clone(from.fleet.sentinels)
 		r.After(time.Second, func() { r.port.told = members })
 	}
+}
+
+// isAboutOther reports whether v is about a shard that has never had the port, as a vacant port hears.
+func (s *standing) isAboutOther(v *view) bool {
+	return !slices.ContainsFunc(s.fleet.layouts, func(l *layout) bool { return l.behind(s.of.distance) == v.primary.shard })
 }
 
 // isNews reports whether v supersedes the port's current view. A view of another shard does so only while the port
@@ -179,6 +187,12 @@ func (s *standing) update() {
 	hasPath := !shard.isGone() && m.talksTo(next.machine) && (isInformed || s.told == next)
 	hasWay := hasPath && shard.primary.hasLease()
 	isImpaired := !r.Alive() || !hasPath || p.isRefused()
+	if shard.isRemoved {
+		s.mayHangUp = s.mayHangUp || s.told != shard.primary || s.calmFor() < recoveryMax
+	} else if s.told != nil && s.told.shard == shard && s.fleet.layout().behind(r.distance) == shard {
+		s.mayHangUp = false
+	}
+	isImpaired = isImpaired || s.mayHangUp
 	s.outages.set(!shard.primary.Up || !m.talksTo(shard.primary.machine), now)
 	s.wayless.set(!hasWay, now)
 	s.unwelcome.set(!hasWay || p.isRefused(), now)
@@ -198,6 +212,10 @@ func (s *standing) follow(f *fleet) {
 
 func (s *standing) followShard(isInformed bool) {
 	next := s.fleet.layout().behind(s.of.distance)
+	if next == nil { // The fleet has been replaced by one with fewer ports.
+		s.mayHangUp = true
+		return
+	}
 	if !isInformed && s.told != nil {
 		next = s.told.shard
 	}

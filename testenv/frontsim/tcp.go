@@ -27,7 +27,7 @@ const (
 
 var (
 	errReset    = syscall.ECONNRESET
-	errRefused  = errors.New("connection refused")
+	errRefused  = syscall.ECONNREFUSED
 	errTimedOut = errors.New("i/o timeout")
 )
 

@@ -45,5 +45,5 @@ func (c *connection) hasSomethingToWaitFor() bool {
 
 // isRefused reports whether the front port's trouble is more than an outage.
 func (s *standing) isRefused() bool {
-	return s.shard.isGone() || s.refused.freeFor(s.of.w.Now) < time.Second
+	return s.shard.isGone() || s.mayHangUp || s.refused.freeFor(s.of.w.Now) < time.Second
 }

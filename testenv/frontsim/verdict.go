@@ -55,6 +55,7 @@ const (
 	toldOnSpare         situation = "ports-told: a link has carried no session yet"
 	toldAfterMigration  situation = "ports-told: a request runs on a stream that has migrated"
 	changedShard        situation = "ports-follow: a port goes to another shard"
+	hungUp              situation = "ports-follow: the servers of a vacant port's shard have stopped"
 	loweredEpoch        situation = "ports-follow: it goes to a lower epoch, while a sentinel lags"
 
 	// leftLivingFleet is no premise, but shows how often judgeSwitch is lenient.
@@ -67,7 +68,7 @@ var situations = []situation{
 }
 
 var clusterSituations = []situation{
-	servedBesideTrouble, toldOfChange, toldOnSpare, toldAfterMigration, changedShard, loweredEpoch,
+	servedBesideTrouble, toldOfChange, toldOnSpare, toldAfterMigration, changedShard, hungUp, loweredEpoch,
 }
 
 // verdict is the outcome of a seed.

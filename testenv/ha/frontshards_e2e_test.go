@@ -48,11 +48,13 @@ func (s *clusterFront) at(distance int) *ha.Node {
 	return &ha.Node{Name: "front", Addr: "127.0.0.1:" + strconv.Itoa(s.first+distance)}
 }
 
-// leadsTo waits until the ports lead to these shards, from the first on.
+// leadsTo waits until the ports lead to these shards, from the first on. It passes over a port for which it gets nil.
 func (s *clusterFront) leadsTo(shards ...*ha.Fleet) {
 	s.t.Helper()
 	for distance, f := range shards {
-		says(s.t, s.at(distance), replyOf(f.Settle(s.t), "CLUSTER", "MYSHARDID"), "CLUSTER", "MYSHARDID")
+		if f != nil {
+			says(s.t, s.at(distance), replyOf(f.Settle(s.t), "CLUSTER", "MYSHARDID"), "CLUSTER", "MYSHARDID")
+		}
 	}
 }
 
@@ -164,20 +166,20 @@ func TestFrontPortFollowsAFleetToThreeShardsAndBack(t *testing.T) {
 		t.Errorf("topology lacks %s", s.at(2).Addr)
 	}
 
-	op.succeeds("shard", "remove", ha.Name)
-	s.leadsTo(two, two, three)
-	noError(t, op.Kill(syscall.SIGKILL, op.Servers...))
+	op.fails(ha.Name+" has the first port of the front port on 127.0.0.1", "shard", "remove", ha.Name)
+	op.succeeds("shard", "remove", "two")
+	noError(t, op.Kill(syscall.SIGKILL, two.Servers...))
 	loads.awaitRound(t)
 	early.play("PING => PONG")
-	listed := replyOf(op.Sentinels[0], "SENTINEL", "FRONT-PORTS", "two")
-	vacant, own := fmt.Sprint("port ", s.first), fmt.Sprint("port ", s.first+1)
+	listed := replyOf(op.Sentinels[0], "SENTINEL", "FRONT-PORTS", ha.Name)
+	vacant, own := fmt.Sprint("port ", s.first+1), fmt.Sprint("port ", s.first)
 	if strings.Contains(listed, vacant) || !strings.Contains(listed, own) {
-		t.Errorf("the second shard has the ports %s", listed)
+		t.Errorf("the first shard has the ports %s", listed)
 	}
 	loads.verifyReplies(t)
 
 	// Another machine has only the name of the removed shard.
-	startClusterFront(t, op.Fleet, reservePorts(t)).leadsTo(two, two, three)
+	startClusterFront(t, op.Fleet, reservePorts(t), "--name", "two").leadsTo(op.Fleet, nil, three)
 }
 
 func TestShardWithoutAPortIsNeverNamed(t *testing.T) {
@@ -215,7 +217,8 @@ func TestShardsKeepTheirPortsIfTheSentinelsLoseTheirLog(t *testing.T) {
 	op.succeeds("shard", "remove", "two")
 	one, three := c.Shards[0], c.Shards[2]
 	s.reload("")
-	s.leadsTo(one, one, three)
+	s.leadsTo(one, nil, three)
+	says(t, s.at(1), "connection refused", "PING")
 
 	noError(t, op.Kill(syscall.SIGKILL, op.Sentinels...))
 	for _, n := range op.Sentinels {
@@ -234,7 +237,7 @@ func TestShardsKeepTheirPortsIfTheSentinelsLoseTheirLog(t *testing.T) {
 	})
 	fresh := startClusterFront(t, op.Fleet, reservePorts(t))
 	says(t, fresh.at(2), replyOf(three.Settle(t), "CLUSTER", "MYSHARDID"), "CLUSTER", "MYSHARDID")
-	wantReply(t, fresh.at(1), "connection refused", "PING") // A vacant port is kept open, but never opened.
+	wantReply(t, fresh.at(1), "connection refused", "PING")
 }
 
 func TestParentOfAnOlderReleaseKeepsTheShardsPorts(t *testing.T) {
@@ -293,29 +296,4 @@ func TestFrontPortStartsBesideAForgottenShard(t *testing.T) {
 	says(t, s.at(1), wanted[1], "CLUSTER", "MYID")
 	wantReply(t, s.at(0), "no sentinel in reach watches the shard "+forgotten.Name(), "PING")
 	wantReply(t, running.at(0), wanted[0], "CLUSTER", "MYID")
-}
-
-func TestRemovedShardKeepsItsPortUntilItHasAnswered(t *testing.T) {
-	t.Parallel()
-	c := ha.StartStrictCluster(t, ha.Options{}, 1)
-	op := &operator{Fleet: c.Shards[0], t: t, cli: testenv.Ours.Tool(t, "valkey-cli")}
-	s := startClusterFront(t, op.Fleet, reservePorts(t))
-	two := c.StartSpare(t, "two")
-	op.succeeds(append([]string{"shard", "add", "two"}, ha.Cluster(two.Servers).Addrs()...)...)
-	s.leadsTo(op.Fleet, two)
-	client, primary := talk{testenv.Connect(t, s.at(1).Addr), t}, two.Settle(t)
-	client.play("PING => PONG")
-
-	noError(t, syscall.Kill(primary.PID, syscall.SIGSTOP))
-	client.play("PUBLISH channel once")
-	for _, n := range op.Sentinels {
-		says(t, n, "OK", "SENTINEL", "REMOVE", "two")
-	}
-	testenv.Eventually(t, testenv.Patience, "the port has stayed with its shard for seconds", func() bool {
-		return strings.Contains(s.Log(), "No sentinel is in reach")
-	})
-	noError(t, syscall.Kill(primary.PID, syscall.SIGCONT))
-	client.play("=> 0")
-	s.leadsTo(op.Fleet, op.Fleet)
-	client.play("PING => PONG")
 }

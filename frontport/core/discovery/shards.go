@@ -64,7 +64,7 @@ func (s *Shards) isReplacedAt(o *source) bool {
 	return o.roster.IsCurrent && (isOfOtherGroup || o.shards.Cluster() != s.list.Cluster())
 }
 
-// FirstAt returns the shard behind the first port, as it is to be asked of a sentinel that has offered a list, or nil.
+// FirstAt returns the shard about which the first port is to ask a sentinel that has offered a list, or nil.
 // A list counts only together with an answer. So a sentinel is asked about the shard of its own list, which it is sure
 // to watch, unless that list is known to be outdated. group is that of the sentinel's last roster. The result is zero
 // if there is no list at all.
@@ -73,7 +73,7 @@ func (s *Shards) FirstAt(offered *shardlist.Ports, group string) shardlist.Named
 	case offered == nil && s.list == nil:
 		return shardlist.Named{}
 	case offered == nil, !s.isOutdatedBy(offered) && offered.Cluster() == s.list.Cluster() && group == s.group:
-		return s.list.Behind(0)
+		return s.list.AskedAt(0)
 	}
-	return offered.Behind(0)
+	return offered.AskedAt(0)
 }

@@ -1,0 +1,105 @@
+//go:build e2e
+
+package ha_test
+
+import (
+	"fmt"
+	"io"
+	"net"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"valkey/testenv"
+	"valkey/testenv/ha"
+)
+
+// growing is a cluster that has begun with one shard, behind a front port.
+type growing struct {
+	*operator
+	*ha.StrictCluster
+	front *clusterFront
+}
+
+func startGrowing(t *testing.T) *growing {
+	t.Helper()
+	c := ha.StartStrictCluster(t, ha.Options{}, 1)
+	op := &operator{Fleet: c.Shards[0], t: t, cli: testenv.Ours.Tool(t, "valkey-cli")}
+	return &growing{operator: op, StrictCluster: c, front: startClusterFront(t, op.Fleet, reservePorts(t))}
+}
+
+func (g *growing) addShard(name string) *ha.Fleet {
+	f := g.StartSpare(g.t, name)
+	g.succeeds(append([]string{"shard", "add", name}, ha.Cluster(f.Servers).Addrs()...)...)
+	return f
+}
+
+// awaitSilentEnd requires that the front port closes a connection without a reply.
+func awaitSilentEnd(t *testing.T, conn net.Conn) {
+	t.Helper()
+	noError(t, conn.SetDeadline(time.Now().Add(testenv.Patience)))
+	if rest, err := io.ReadAll(conn); len(rest) > 0 || err != nil {
+		t.Errorf("the connection ends with %q: %v", rest, err)
+	}
+}
+
+func dialPort(t *testing.T, port *ha.Node) net.Conn {
+	t.Helper()
+	conn, err := net.Dial("tcp", port.Addr)
+	noError(t, err)
+	t.Cleanup(func() { _ = conn.Close() })
+	return conn
+}
+
+func TestPortOfARemovedShardShowsNoOtherShard(t *testing.T) {
+	t.Parallel()
+	g := startGrowing(t)
+	s, two := g.front, g.addShard("two")
+	s.leadsTo(g.Fleet, two)
+	wantReply(t, s.at(0), "OK", "SET", lowKey, 1)
+	client, idle := talk{testenv.Connect(t, s.at(1).Addr), t}, dialPort(t, s.at(1))
+	client.play("PING => PONG")
+
+	// A request that is under way during the removal gets its reply.
+	primary := two.Settle(t)
+	noError(t, syscall.Kill(primary.PID, syscall.SIGSTOP))
+	client.play("PUBLISH channel once")
+	for _, n := range g.Sentinels {
+		says(t, n, "OK", "SENTINEL", "REMOVE", "two")
+	}
+	testenv.Eventually(t, testenv.Patience, "the front port knows of the removal", func() bool {
+		page, _ := fetchPage(s.http, "/metrics")
+		return strings.Contains(page, ha.Name) && !strings.Contains(page, `"two"`)
+	})
+	noError(t, syscall.Kill(primary.PID, syscall.SIGCONT))
+	client.play("=> 0")
+
+	client.play("DBSIZE => 0")
+	wantReply(t, s.at(1), fmt.Sprintf("MOVED %d %s", lowSlot.First, s.addr), "GET", lowKey)
+	s.awaitPage(fmt.Sprint("/ready/", s.first+1), "200 OK")
+
+	noError(t, g.Kill(syscall.SIGKILL, two.Servers...))
+	awaitSilentEnd(t, idle)
+	s.awaitPage(fmt.Sprint("/ready/", s.first+1), "the shard of this port has been removed")
+	s.awaitPage("/accepting", "200 OK")
+	noError(t, two.Start(two.Servers...)) // Whatever runs at that address now is none of the port's business.
+	awaitSilentEnd(t, dialPort(t, s.at(1)))
+}
+
+func TestNextNewShardTakesAVacantFirstPort(t *testing.T) {
+	t.Parallel()
+	g := startGrowing(t)
+	s, two := g.front, g.addShard("two")
+	g.succeeds("shard", "remove", ha.Name, "--skip", "127.0.0.1")
+	noError(t, g.Kill(syscall.SIGKILL, g.Fleet.Servers...))
+	awaitSilentEnd(t, dialPort(t, s.at(0)))
+	s.reload("")
+	awaitSilentEnd(t, dialPort(t, s.at(0)))
+	s.leadsTo(nil, two)
+
+	s.leadsTo(g.addShard("three"), two)
+	loads := s.startLoads()
+	loads.awaitRound(t)
+	loads.verifyReplies(t)
+}
