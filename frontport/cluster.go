@@ -20,6 +20,8 @@ import (
 type ClusterOptions struct {
 	// Host is where the servers tell clients to find the ports. "" means the address that a client has connected to.
 	Host string
+	// ShowsReplica is keep.Entrance.ShowsReplica.
+	ShowsReplica bool
 	// Ranges has one element for each listener.
 	Ranges []PortRange
 	// FitLoops, unless nil, is told how many event loops may be busy at once, whenever ports are added.

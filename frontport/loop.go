@@ -13,6 +13,7 @@ import (
 	"valkey/frontport/core"
 	"valkey/internal/bytequeue"
 	"valkey/internal/sockets"
+	"valkey/protocol/keep"
 	"valkey/protocol/mux"
 )
 
@@ -67,7 +68,7 @@ func newLoop(d *dispatcher, index int) (*loop, error) {
 	l.pool.Waiters = d.port.options.Waiters
 	l.pool.MaxLinks = cmp.Or(d.port.options.MaxLinks, l.pool.MaxLinks)
 	if c := d.port.cluster; c != nil {
-		l.pool.ServeCluster(c.options.Host)
+		l.pool.ServeCluster(keep.Entrance{Host: c.options.Host, ShowsReplica: c.options.ShowsReplica})
 	}
 	l.followRoute()
 	return l, nil

@@ -9,14 +9,15 @@ import (
 
 // clusterPorts is what a pool tells the servers if it serves one shard of a cluster.
 type clusterPorts struct {
-	// host is the one at which clients find the other ports, or "" for the address that they have connected to.
-	host  string
-	ports mux.ShardPorts
+	// entrance is the argument of ServeCluster.
+	entrance keep.Entrance
+	ports    mux.ShardPorts
 }
 
 // ServeCluster has the servers send the pool's clients to this front port's other ports, in place of the nodes of the
-// cluster. It is due before the first client. host may be "" for the address that each client connects to.
-func (p *Pool) ServeCluster(host string) { p.cluster = &clusterPorts{host: host} }
+// cluster. It is due before the first client. Each session gets e with the port that its client has connected to, and
+// also with that address if e has no host.
+func (p *Pool) ServeCluster(e keep.Entrance) { p.cluster = &clusterPorts{entrance: e} }
 
 // TellShardPorts tells the servers which ports are open, on the present links and on all later ones.
 func (p *Pool) TellShardPorts(ports mux.ShardPorts) {
@@ -45,5 +46,7 @@ func (s *Session) entrance() keep.Entrance {
 	if c == nil {
 		return keep.Entrance{}
 	}
-	return keep.Entrance{Host: cmp.Or(c.host, local.Addr().WithZone("").String()), Port: local.Port()}
+	e := c.entrance
+	e.Host, e.Port = cmp.Or(e.Host, local.Addr().WithZone("").String()), local.Port()
+	return e
 }

@@ -17,7 +17,7 @@ func TestOnlyAServerThatKnowsShardPortsIsToldThem(t *testing.T) {
 	for level, want := range map[keep.LinkLevel]bool{keep.Challenges: false, keep.ShardPorts: true} {
 		r := newRig(t)
 		r.level = level
-		r.ServeCluster("")
+		r.ServeCluster(keep.Entrance{})
 		r.TellShardPorts(first)
 		r.connect()
 		r.TellShardPorts(second)
@@ -36,7 +36,7 @@ func TestGreetingNamesTheHostOfTheOtherPorts(t *testing.T) {
 		"a zone is left out":     {"", "[fe80::1%eth0]:6402", `"entrance":{"host":"fe80::1","port":6402}`},
 	} {
 		r := newRig(t)
-		r.ServeCluster(c.host)
+		r.ServeCluster(keep.Entrance{Host: c.host})
 		r.Admit(new(socket), netip.AddrPort{}, Entry{Local: netip.MustParseAddrPort(c.local)}, 0)
 		r.connect()
 		if !bytes.Contains(r.server.out, []byte(c.want)) {

@@ -38,6 +38,8 @@ type Terms struct {
 type Entrance struct {
 	Host string `json:"host"`
 	Port uint16 `json:"port"`
+	// ShowsReplica makes CLUSTER SLOTS list each shard's port a second time, as its replica.
+	ShowsReplica bool `json:"replica,omitempty"`
 }
 
 // Recovery asks a new primary which of a session's requests have run since its last recovery point. Most fields are

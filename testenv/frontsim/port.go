@@ -10,6 +10,7 @@ import (
 	"valkey/frontport/core/discovery"
 	"valkey/frontport/core/paths"
 	"valkey/protocol/checkin"
+	"valkey/protocol/keep"
 	"valkey/protocol/mux"
 )
 
@@ -74,7 +75,7 @@ func (v *service) startPort() {
 	r.pool.Now, r.pool.Timeouts = w.Now, core.Fleet{}.Timeouts(defaultWait, false)
 	r.pool.Waiters, r.paths.Random = p.waiters, w.Rand
 	if w.shape.isCluster {
-		r.pool.ServeCluster("")
+		r.pool.ServeCluster(keep.Entrance{})
 	}
 	r.pool.Reroute(errors.New("no sentinel has named a primary"))
 	r.standing = newStanding(r)

@@ -206,6 +206,21 @@ func TestShardWithoutAPortIsNeverNamed(t *testing.T) {
 	wantReply(t, s.at(0), "OK", "FLUSHALL")
 }
 
+func TestShardIsShownAsItsOwnReplicaOnlyOnRequest(t *testing.T) {
+	t.Parallel()
+	c := ha.StartStrictCluster(t, ha.Options{}, 2)
+	for want, options := range map[int][]string{1: nil, 2: {"--announce-replica"}} {
+		s := startClusterFront(t, c.Shards[0], reservePorts(t), options...)
+		says(t, s.at(1), "PONG", "PING")
+		slots := replyOf(s.at(1), "CLUSTER", "SLOTS")
+		for distance := range c.Shards {
+			if got := strings.Count(slots, fmt.Sprintf("[127.0.0.1 %d ", s.first+distance)); got != want {
+				t.Errorf("with %q, port %d is shown %d times, want %d: %s", options, s.first+distance, got, want, slots)
+			}
+		}
+	}
+}
+
 func TestShardsKeepTheirPortsIfTheSentinelsLoseTheirLog(t *testing.T) {
 	t.Parallel()
 	c := ha.StartStrictCluster(t, ha.Options{}, 1)

@@ -149,6 +149,7 @@ func frontOptions() manual.Section {
 			"--port up. It needs --keep-sessions."),
 		option("--announce-host", "<host>", "The host at which clients find those ports; by default the address that "+
 			"they have connected to."),
+		option("--announce-replica", "", "Show each shard's port as its own replica too, which phpredis before 6.3 needs."),
 		option("--drain-milliseconds", "<ms>", "On SIGTERM or SIGINT, end each connection between two requests, "+
 			"spread over this time. A second signal stops at once."),
 		option("--reload-socket", "<path>", "The Unix socket by which front reload reaches the running front port."),

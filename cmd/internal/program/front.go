@@ -60,6 +60,7 @@ type frontArgs struct {
 	tls, keepSessions, waitIsSet bool
 	prefersLearned, isCluster    bool
 	announceHost                 string
+	announcesReplica             bool
 	httpPort                     int
 	httpBind, reloadSocket       string
 	unixSocket, unixPermText     string
@@ -89,6 +90,7 @@ func (a *frontArgs) flags() []cli.Flag {
 		&cli.BoolFlag{Name: "keep-sessions", Destination: &a.keepSessions},
 		&cli.BoolFlag{Name: "cluster", Destination: &a.isCluster},
 		&cli.StringFlag{Name: "announce-host", Destination: &a.announceHost},
+		&cli.BoolFlag{Name: "announce-replica", Destination: &a.announcesReplica},
 		&cli.IntFlag{Name: "drain-milliseconds", Destination: &a.drainMs},
 		&cli.StringFlag{Name: "reload-socket", Destination: &a.reloadSocket},
 		&cli.IntFlag{Name: "http-port", Destination: &a.httpPort},
@@ -181,6 +183,8 @@ func (a *frontArgs) checkCluster() error {
 	switch {
 	case !a.isCluster && a.announceHost != "":
 		return errors.New("--announce-host needs --cluster")
+	case !a.isCluster && a.announcesReplica:
+		return errors.New("--announce-replica needs --cluster")
 	case !a.isCluster:
 	case !a.keepSessions:
 		return errors.New("--cluster needs --keep-sessions")
@@ -313,7 +317,9 @@ func (a *frontArgs) serve(ctx context.Context, o frontport.Options, settings rel
 func (a *frontArgs) clusterOptions(
 	process *reload.Process, listeners []net.Listener, log zerolog.Logger,
 ) (*frontport.ClusterOptions, error) {
-	o := &frontport.ClusterOptions{Host: a.announceHost, FitLoops: func(loops int) { shell.FitProcs(loops, nil) }}
+	o := &frontport.ClusterOptions{
+		Host: a.announceHost, ShowsReplica: a.announcesReplica, FitLoops: func(loops int) { shell.FitProcs(loops, nil) },
+	}
 	for _, l := range listeners {
 		above, err := process.PortsAbove(l, log)
 		if err != nil {

@@ -35,6 +35,7 @@ func TestFrontRefusesBadOptions(t *testing.T) {
 		valid + "--sentinel-user u":        "needs a password",
 		valid + "--cluster":                "--cluster needs --keep-sessions",
 		valid + "--announce-host h":        "needs --cluster",
+		valid + "--announce-replica":       "needs --cluster",
 		cluster + "--unixsocket s":         "takes no --unixsocket",
 		cluster + "--announce-host h:1":    `"h:1" is no host name`,
 		valid + "--cacert ca.crt":          "need --tls",

@@ -115,5 +115,12 @@ func (f front) node(shard string, usesTLS bool) *topology.Node {
 	} else {
 		n.TCPPort = f.portOf(shard)
 	}
+	// phpredis before 6.3 crashes on a MOVED from a node without replicas to one that it does not know. Only CLUSTER SLOTS
+	// shows this replica, since it is not among the view's nodes. Without an offset it would count as loading.
+	if f.ShowsReplica {
+		replica := &topology.Node{ID: "e" + shard[1:], ShardID: shard, Endpoint: n.Endpoint, Offset: 1}
+		replica.Replica, replica.Primary = true, n
+		n.Replicas = []*topology.Node{replica}
+	}
 	return n
 }
