@@ -33,7 +33,7 @@ func (f *forecaster) Outlook() outlook.Outlook {
 		Restored: f.s.uploads.BeganHistory(),
 		Relapses: f.s.replica.Relapses(), Unlogged: f.s.replica.Unlogged(),
 		DiskHangs:   f.disks.hangs(f.s.engine.Now()),
-		IgnoresDisk: c.ReplicaIgnoreDiskWriteErrors,
+		IgnoresDisk: c.ReplicaIgnoreDiskWriteErrors, TellsShardPorts: true,
 	}
 	if c.MinReplicasMaxLag > 0 {
 		o.MinReplicas = c.MinReplicasToWrite

@@ -36,6 +36,9 @@ type Outlook struct {
 	Rehearses bool
 	// ShowsLife says that the server takes liveness connections; see [LivenessCommand].
 	ShowsLife bool
+	// TellsShardPorts says that the server gives the clients of a cluster's front port the ports of that front port, and
+	// not the servers' own addresses.
+	TellsShardPorts bool
 	// Changes increases whenever the process's settings or certificates change.
 	Changes uint64
 	// Refusal is DiskError or OutOfMemory if the server would refuse writes as a primary, however many replicas it had.
@@ -81,6 +84,9 @@ func (o Outlook) String() string {
 	}
 	if o.ShowsLife {
 		text += ",liveness=true"
+	}
+	if o.TellsShardPorts {
+		text += ",shard_ports=true"
 	}
 	if o.Refusal != "" {
 		text += ",refusal=" + o.Refusal
@@ -133,6 +139,8 @@ func Parse(text string) (o Outlook) {
 			o.Rehearses = on
 		case "liveness":
 			o.ShowsLife = on
+		case "shard_ports":
+			o.TellsShardPorts = on
 		case "changes":
 			o.Changes = uint64(n)
 		case "refusal":

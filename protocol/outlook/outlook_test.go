@@ -7,13 +7,13 @@ import (
 	"testing"
 )
 
-const everything = "cert_ends=1,cert_expired=true,databases=2,memory=3,rehearses=true,changes=4,refusal=OOM," +
-	"relapses=true,unlogged=true,disk_hangs=true,ignores_disk=true,unreached=a/b,reached=c,refusals=d:EXEC"
+const everything = "cert_ends=1,cert_expired=true,databases=2,memory=3,rehearses=true,changes=4,shard_ports=true," +
+	"refusal=OOM,relapses=true,unlogged=true,disk_hangs=true,ignores_disk=true,unreached=a/b,reached=c,refusals=d:EXEC"
 
 func TestOtherReleasesFieldsAreSkipped(t *testing.T) {
 	want := Outlook{
 		Expiry: Expiry{1, true}, Databases: 2, MemoryBytes: 3, Rehearses: true, Changes: 4, Refusal: OutOfMemory,
-		Relapses: true, Unlogged: true, DiskHangs: true, IgnoresDisk: true,
+		Relapses: true, Unlogged: true, DiskHangs: true, IgnoresDisk: true, TellsShardPorts: true,
 		Reach: Reach{Unreached: []string{"a", "b"}, Reached: []string{"c"}, Refusals: []string{Refusal("d", "EXEC")}},
 	}
 	if got := Parse("later=1,bad_auth=true," + everything + ",,x"); !reflect.DeepEqual(got, want) {
