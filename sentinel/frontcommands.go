@@ -65,8 +65,12 @@ func frontPorts(c *call) error {
 	}
 	c.Reply.Array(len(all))
 	shards, agreed := c.s.monitor.ShardsWith(string(c.Argv[2])), c.s.shardPorts.of(string(c.Argv[2]))
+	isBypassed := map[string]bool{}
+	for _, shard := range shards {
+		isBypassed[shard.Name] = len(c.s.desks.bypassing(shard.Name)) > 0
+	}
 	for i := range all {
-		writeRecord(c.Reply, frontRecord(&all[i], all[i].UnservedShards(shards, agreed), c.s.now()))
+		writeRecord(c.Reply, frontRecord(&all[i], all[i].UnservedShards(shards, agreed, isBypassed), c.s.now()))
 	}
 	return nil
 }

@@ -140,7 +140,7 @@ func (f *frontDesks) refresh(d *frontDesk) {
 	}
 	d.shardPorts = s.shardPorts.of(d.name)
 	d.roster.IsCrowded = f.isCrowded || d.shardPorts != nil && len(d.shardPorts.Shards) > crowdedAboveShards
-	scene := frontports.Scene{Primary: dialable(d.primary), Servers: d.roster.Servers}
+	scene := frontports.Scene{Primary: dialable(d.primary), Servers: d.roster.Servers, Bypassing: f.bypassing(d.name)}
 	f.addMove(d, &scene)
 	d.roster.Stamp = f.stamp(d)
 	for _, m := range s.members {
@@ -214,6 +214,16 @@ func (s *Sentinel) roster(name string) (r checkin.Roster) {
 }
 
 func dialable(a ledger.Addr) string { return net.JoinHostPort(a.Host, strconv.Itoa(a.Port)) }
+
+// bypassing returns the Scene.Bypassing of a primary.
+func (f *frontDesks) bypassing(name string) (all []string) {
+	servers, _ := f.s.monitor.Bypassing(name)
+	for _, a := range servers {
+		all = append(all, dialable(a))
+	}
+	slices.Sort(all)
+	return all
+}
 
 func (f *frontDesks) registry(name string) *frontports.Registry {
 	if d := f.byName[name]; d != nil {

@@ -17,7 +17,7 @@ import (
 func (t *reshaping) checkFrontPorts(source, target *strictShard) error {
 	for _, p := range t.unserving(source, target) {
 		if !t.opts.skips(p.IP) {
-			return fmt.Errorf("%s: its log has the cause. To go on all the same, add --skip %s",
+			return fmt.Errorf("%s: see status and its log. To go on all the same, add --skip %s",
 				t.describeUnserving(p, target), p.IP)
 		}
 	}
@@ -54,8 +54,8 @@ func (t *reshaping) awaitFrontPorts(ctx context.Context, p *plan, source, target
 		skipped = append(skipped, port.IP)
 	}
 	if len(skipped) > 0 {
-		p.note("the clients of the front ports on %s will get errors for the keys that move to %s, which --skip accepts",
-			strings.Join(slices.Compact(skipped), ", "), target.name)
+		p.note("the clients of the front ports on %s will get errors, or lose exactly once, for the keys that move to "+
+			"%s, which --skip accepts", strings.Join(slices.Compact(skipped), ", "), target.name)
 	}
 	return nil
 }

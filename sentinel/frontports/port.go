@@ -29,6 +29,8 @@ type Port struct {
 
 	// task is Scene.Task.
 	task string
+	// bypassing is Scene.Bypassing if it serves a cluster.
+	bypassing []string
 }
 
 func strandedAt(a netip.AddrPort) Port { return Port{Address: a, Trouble: warning.FrontStranded} }
@@ -39,7 +41,7 @@ func (p *Port) judge(scene *Scene) *warning.Kind {
 		return warning.FrontPortTaken
 	case slices.Contains(p.LostServers, scene.Primary):
 		return warning.FrontNoPrimary
-	case p.Cluster != nil && p.Cluster.IsBypassed:
+	case len(p.bypassing) > 0:
 		return warning.FrontBypassed
 	case len(p.LostSentinels) > 0 && p.hangsOnOneMachine(scene):
 		return warning.FrontFewSentinels
@@ -78,20 +80,23 @@ func (p *Port) Text() string {
 	if p.Cluster != nil && p.Cluster.IsClosed {
 		text += ", and cannot open this port"
 	}
-	if p.Cluster != nil && p.Cluster.IsBypassed {
-		text += ", and finds the primary too old for --cluster"
+	if len(p.bypassing) > 0 {
+		text += ", and can be bypassed by servers that are too old for --cluster: " + list(p.bypassing)
 	}
 	return text
 }
 
 // UnservedShards returns the names of those shards that p would not serve now, if it is a cluster's front port. One
 // that reaches no sentinel may be such a port, and may know none of them. agreed may be nil, or lack a new shard.
-func (p *Port) UnservedShards(shards []shardlist.Named, agreed *shardlist.Ports) (names []string) {
+// isBypassed tells by name which shards have a server in their Scene.Bypassing.
+func (p *Port) UnservedShards(
+	shards []shardlist.Named, agreed *shardlist.Ports, isBypassed map[string]bool,
+) (names []string) {
 	if p.Cluster == nil && (agreed == nil || p.Trouble != warning.FrontStranded) {
 		return nil
 	}
 	for _, s := range shards {
-		if !p.serves(s, agreed) {
+		if !p.serves(s, agreed) || isBypassed[s.Name] {
 			names = append(names, s.Name)
 		}
 	}
@@ -115,9 +120,9 @@ func Warnings(ports ...Port) string {
 		var names, lost []string
 		task := ""
 		for i := range ports {
-			if p := &ports[i]; p.Trouble == kind {
+			if p := &ports[i]; p.warnsOf(kind) {
 				names = append(names, p.Address.String())
-				lost = append(lost, p.lost()...)
+				lost = append(lost, p.named(kind)...)
 				task = p.task
 			}
 		}
@@ -135,12 +140,20 @@ func Warnings(ports ...Port) string {
 	return warning.Join(all...)
 }
 
-// lost returns the addresses that the warning of p names.
-func (p *Port) lost() []string {
-	switch p.Trouble {
+// warnsOf reports whether p has that warning. A worse trouble does not hide FrontBypassed, from which tools learn that
+// commands can run twice.
+func (p *Port) warnsOf(kind *warning.Kind) bool {
+	return p.Trouble == kind || kind == warning.FrontBypassed && p.Trouble != nil && len(p.bypassing) > 0
+}
+
+// named returns the addresses that a warning of p names.
+func (p *Port) named(kind *warning.Kind) []string {
+	switch kind {
 	case warning.FrontFewSentinels:
 		return p.LostSentinels
-	case warning.FrontPortTaken, warning.FrontBypassed:
+	case warning.FrontBypassed:
+		return p.bypassing
+	case warning.FrontPortTaken:
 		return nil
 	}
 	return p.LostServers

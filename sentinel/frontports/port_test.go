@@ -26,8 +26,19 @@ func TestShardIsServedOnlyOnceTheFrontPortHasSaidSo(t *testing.T) {
 		"it is stranded":             {strandedAt(from), both, "a b"},
 		"none has ever had the list": {strandedAt(from), nil, ""},
 	} {
-		if got := strings.Join(c.port.UnservedShards(shards, c.agreed), " "); got != c.want {
+		if got := strings.Join(c.port.UnservedShards(shards, c.agreed, nil), " "); got != c.want {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestShardWithAnOldServerIsUnservedOnlyForAClustersFrontPort(t *testing.T) {
+	shards := []shardlist.Named{{ID: "1", Name: "a"}, {ID: "2", Name: "b"}}
+	agreed := &shardlist.Ports{Version: 1, Shards: shards}
+	for want, cluster := range map[string]*checkin.Cluster{"b": {Version: 1}, "": nil} {
+		p := Port{Report: checkin.Report{Cluster: cluster}}
+		if got := strings.Join(p.UnservedShards(shards, agreed, map[string]bool{"b": true}), " "); got != want {
+			t.Errorf("%+v: %q, want %q", cluster, got, want)
 		}
 	}
 }

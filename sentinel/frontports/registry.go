@@ -24,11 +24,13 @@ const (
 	retriedWithin = 5500 * time.Millisecond
 )
 
-// Scene is the fleet against which reports are judged. It lists only what answers the sentinel itself, since anything
-// else is no fault of a front port.
+// Scene is the fleet against which reports are judged. Servers and Sentinels have only what answers the sentinel
+// itself, since anything else is no fault of a front port.
 type Scene struct {
 	Primary            string
 	Servers, Sentinels []string
+	// Bypassing has the servers that, as the primary, send a cluster's clients past their front port.
+	Bypassing []string
 	// Task is the next task of a move, and Destinations are those of Servers that it could make the primary.
 	Task         string
 	Destinations []string
@@ -109,6 +111,9 @@ func (r *Registry) port(e *entry) Port {
 	p.LostSentinels = common(r.scene.Sentinels, p.LostSentinels)
 	p.LostServers = common(r.scene.Servers, p.LostServers)
 	p.task = r.scene.Task
+	if p.Cluster != nil && p.Cluster.Version > 0 { // Until the fleet is a shard, its servers redirect no client.
+		p.bypassing = r.scene.Bypassing
+	}
 	p.ReachedAt = e.reachedAt(r.scene.Destinations)
 	if e.hasLasted {
 		p.Trouble = p.judge(&r.scene)

@@ -95,3 +95,34 @@ func TestDestinationsAreReachedSinceTheOldestOfTheirProbes(t *testing.T) {
 		}
 	}
 }
+
+func TestOldServersAreNamedOnlyForAClustersFrontPort(t *testing.T) {
+	old := scene
+	old.Bypassing = []string{"b:1"}
+	serving, closed := &checkin.Cluster{Version: 1}, &checkin.Cluster{Version: 1, IsClosed: true}
+	for name, c := range map[string]struct {
+		report checkin.Report
+		want   bool
+	}{
+		"a plain front port":      {checkin.Report{}, false},
+		"the fleet is no shard":   {checkin.Report{Cluster: &checkin.Cluster{}}, false},
+		"a cluster's front port":  {checkin.Report{Cluster: serving}, true},
+		"its port is taken, too":  {checkin.Report{Cluster: closed}, true},
+		"it has lost the primary": {checkin.Report{Cluster: serving, LostServers: []string{"a:1"}}, true},
+	} {
+		var r Registry
+		for _, now := range []time.Duration{1, warnAfter + 1} {
+			r.Note(1, from.Addr(), c.report, now)
+			r.Review(old, now)
+		}
+		for _, text := range []string{Warnings(r.Troubled(nil)...), r.All(nil)[0].Text()} {
+			if isNamed := strings.Contains(text, "too old for --cluster") && strings.Contains(text, "b:1"); isNamed != c.want {
+				t.Errorf("%s: %q", name, text)
+			}
+		}
+		r.Review(scene, warnAfter+2)
+		if got := Warnings(r.Troubled(nil)...); strings.Contains(got, "[front-bypassed]") {
+			t.Errorf("%s: after the upgrade: %q", name, got)
+		}
+	}
+}

@@ -24,6 +24,19 @@ func (m *Monitor) Answering(name string) ([]ledger.Addr, bool) {
 	})
 }
 
+// Bypassing returns the servers that are the primary or could become it, and would then send a cluster's clients past
+// their front port. A server that is down is judged by its last INFO, since it may return as it was.
+func (m *Monitor) Bypassing(name string) ([]ledger.Addr, bool) {
+	return view(m, name, func(w *watch) (all []ledger.Addr) {
+		for s := range w.fleet.Visible {
+			if s.InfoAt != 0 && !s.Profile.TellsShardPorts && (s.IsPrimary() || s.Priority != 0) {
+				all = append(all, w.fleet.Shown(s.Addr))
+			}
+		}
+		return all
+	})
+}
+
 // Destinations returns the task that would come next in a move, and those of Answering that it could make the primary.
 func (m *Monitor) Destinations(name string) (task string, servers []ledger.Addr) {
 	if w := m.watches[name]; w != nil && w.fleet.IsMoving() {

@@ -366,8 +366,9 @@ var (
 		"<replicas>", "see its log, and open the network between them")
 	FrontPortTaken = declare(warns, "front-port-taken", "a front port cannot open <list>, which is this shard's port",
 		"end the program that has that port, or move the front port to a free range with --port")
-	FrontBypassed = declare(warns, "front-bypassed", "the clients of the front port at <list> are sent past it, so "+
-		"their commands can run twice", "upgrade this shard's servers, and then restart those clients")
+	FrontBypassed = declare(warns, "front-bypassed", "the clients of the front port at <list> can be sent past it, "+
+		"so that their commands can run twice: servers that are or may become the primary are too old for --cluster "+
+		"(<servers>)", "upgrade those servers, and then restart the clients if one of them has been the primary")
 )
 
 // OfFrontPorts lists the warnings about front ports, the worst first.
