@@ -119,7 +119,6 @@ func (f *port) describe() checkin.Report {
 	if f.cluster != nil {
 		r.Cluster = new(*f.cluster.report.Load())
 		r.Cluster.IsClosed = f.isClosed.Load()
-		r.Cluster.IsBypassed = r.Cluster.Version > 0 && f.follower.route.Load().isBypassed.Load()
 	}
 	if f.follower.isMoving.Load() {
 		r.Reached = f.prober.reachedServers()

@@ -45,8 +45,6 @@ type route struct {
 	isAdapted atomic.Bool
 	// isHeld is set while the sentinels prepare the hand-over of such a primary.
 	isHeld atomic.Bool
-	// isBypassed is set if the primary has shown that it cannot tell a cluster's clients of the front port's ports.
-	isBypassed atomic.Bool
 }
 
 // Sequence numbers of the commands sent to a sentinel: the login, the queries of one round, and a check-in. While a

@@ -65,7 +65,6 @@ func (d *dispatcher) dialLink(
 		if loops, known, accepted := keep.ParseLinkAnswer(answer); accepted {
 			d.serverLoops.Store(int32(min(loops, linksMax)))
 			level = known
-			d.noteLevel(r, level)
 			return nil
 		}
 		if err = core.RefusalOf(answer); errors.Is(err, core.ErrNoSessions) {
@@ -78,15 +77,6 @@ func (d *dispatcher) dialLink(
 		return err
 	})
 	return w, level, err
-}
-
-// noteLevel finds out whether the primary of r would send a cluster's clients past the front port.
-func (d *dispatcher) noteLevel(r *route, level keep.LinkLevel) {
-	isBypassed := d.port.cluster != nil && level < keep.ShardPorts
-	if !r.isBypassed.Swap(isBypassed) && isBypassed {
-		d.port.options.Log.Warn().Str("primary", r.primary).
-			Msg("The primary is too old for --cluster, and gives cluster clients the servers' own addresses; upgrade it")
-	}
 }
 
 // takesLinks reports whether it is worth trying to open a link (one connection that carries many clients) to the

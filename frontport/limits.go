@@ -51,8 +51,6 @@ const (
 	reviewPortsEvery = 500 * time.Millisecond
 	// reopenEvery is the least pause between two attempts to open a port. It is met by every second look.
 	reopenEvery = 900 * time.Millisecond
-	// askBypassedEvery is how often a primary that is too old for them is asked whether it has been upgraded.
-	askBypassedEvery = 5 * time.Second
 	// filesPerPort is how many descriptors a shard's port is given for each thread, besides its clients': for listeners,
 	// pollers, links and the connections to the sentinels.
 	filesPerPort = 24

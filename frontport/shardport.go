@@ -34,15 +34,12 @@ func (f *port) isPrimaryGone() (isGone bool) {
 }
 
 // serves reports whether the port leads to the primary of a shard, which has answered its last probe and would keep
-// clients with the front port. It asks the primary about that, since a new shard has no client that would.
+// sessions. It asks the primary about that, since a new shard has no client that would.
 func (f *port) serves(shard shardlist.Named) bool {
 	routed, r := f.follower.routed.Load(), f.follower.route.Load()
 	if _, isReached := f.prober.reachedServers()[r.primary]; routed == nil || *routed != shard || !isReached {
 		return false
 	}
-	answer := f.dispatcher.inquire(r, core.Entry{})
-	if r.isBypassed.Load() && answer.isDone() && time.Since(answer.endedAt) >= askBypassedEvery {
-		r.support.CompareAndSwap(answer, nil)
-	}
-	return r.keepsSessions() && !r.isBypassed.Load()
+	f.dispatcher.inquire(r, core.Entry{})
+	return r.keepsSessions()
 }

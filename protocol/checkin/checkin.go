@@ -139,8 +139,6 @@ type Cluster struct {
 	Unserved []uint16 `json:"unserved,omitempty"`
 	// IsClosed is set if it cannot listen on Report.Port.
 	IsClosed bool `json:"closed,omitempty"`
-	// IsBypassed is set if the primary is too old to redirect clients to the front port.
-	IsBypassed bool `json:"bypassed,omitempty"`
 }
 
 func (r *Report) String() string {
