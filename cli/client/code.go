@@ -9,6 +9,8 @@ type Code string
 // These codes appear in brackets in the replies of our servers and sentinels.
 const (
 	FewReplicas       Code = "few-replicas"
+	FrontBypassed     Code = "front-bypassed"
+	FrontPortTaken    Code = "front-port-taken"
 	MachineRisk       Code = "machine-risk"
 	MoveRehearsal     Code = "move-rehearsal"
 	NoNewLinks        Code = "no-new-links"

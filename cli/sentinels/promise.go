@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"valkey/cli/client"
 	"valkey/frontend/resp"
 )
 
@@ -66,6 +67,7 @@ func (v *survey) promise() promise {
 	v.checkServers(&p)
 	v.checkSentinels(&p)
 	v.checkSpare(&p)
+	v.checkFrontPorts(&p)
 	if p.RecoverWithinMs != 0 {
 		v.checkCommands(&p)
 	}
@@ -134,6 +136,21 @@ func (v *survey) checkSpare(p *promise) {
 		p.Missing = append(p.Missing, "a spare machine")
 	case !v.hasSpareSentinel:
 		p.Missing = append(p.Missing, "a spare sentinel")
+	}
+}
+
+// checkFrontPorts checks that a cluster's front ports can keep the clients of this shard. Any sentinel's warning
+// counts, since each knows only the front ports that reach it.
+func (v *survey) checkFrontPorts(p *promise) {
+	var warnings strings.Builder
+	for _, record := range v.sentinels {
+		fmt.Fprintln(&warnings, record["front-warnings"])
+	}
+	if client.FrontBypassed.In(warnings.String()) {
+		p.Missing = append(p.Missing, "servers that are new enough for --cluster")
+	}
+	if client.FrontPortTaken.In(warnings.String()) {
+		p.Missing = append(p.Missing, "this shard's port on every front port")
 	}
 }
 

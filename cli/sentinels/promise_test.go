@@ -48,7 +48,7 @@ func TestDeadIsNotAdvisedBesideAnotherPrimary(t *testing.T) {
 }
 
 func TestPromiseNamesWhatIsMissing(t *testing.T) {
-	const timer = "recover-within-milliseconds"
+	const timer, front = "recover-within-milliseconds", "front-warnings"
 	for _, c := range []struct {
 		holds  bool
 		says   string
@@ -66,6 +66,9 @@ func TestPromiseNamesWhatIsMissing(t *testing.T) {
 		{false, "once: a way to fail over", func(v *survey) { v.primary["failover-obstacle"] = "[paused]" }},
 		{false, "once: a spare machine", func(v *survey) { v.primary["loss-obstacle"] = "[machine-risk]" }},
 		{false, "once: a spare sentinel", func(v *survey) { v.hasSpareSentinel = false }},
+		{false, "once: servers that are new", func(v *survey) { v.sentinels["b:2"][front] = "… [front-bypassed]" }},
+		{false, "once: this shard's port", func(v *survey) { v.sentinels["c:2"][front] = "… [front-port-taken]" }},
+		{true, "exactly once through", func(v *survey) { v.sentinels["a:2"][front] = "… [front-few-sentinels]" }},
 	} {
 		v := wholeFleet()
 		c.change(v)
