@@ -77,6 +77,7 @@ func planCheck(_ context.Context, r *runner, _ []string) (*plan, error) {
 			if err := found.addPair(ctx, r.dir); err != nil {
 				return err
 			}
+			found.failBypasses()
 			if i > 0 {
 				r.ui.Say("")
 			}
@@ -100,6 +101,17 @@ func planCheck(_ context.Context, r *runner, _ []string) (*plan, error) {
 		}
 		return failed
 	}}, nil
+}
+
+// failBypasses makes gaps of the warnings that name servers too old for a cluster's front port. Unlike the other
+// warnings about front ports, those are faults of servers, which the sentinels have seen for themselves.
+func (x *rehearsed) failBypasses() {
+	for _, text := range x.warnings {
+		if client.FrontBypassed.In(text) {
+			x.addGap(&gap{problem: text})
+		}
+	}
+	x.warnings = slices.DeleteFunc(x.warnings, client.FrontBypassed.In)
 }
 
 // checkClusterWarnings fails with the sentinels' warnings about the cluster of a shard, unless they end within

@@ -89,3 +89,15 @@ Gap: sentinel s1:1 lists no replica that answers and has a replica-priority abov
 		t.Errorf("check prints:\n%s", got.String())
 	}
 }
+
+func TestOnlyABypassAmongTheFrontPortsWarningsFailsCheck(t *testing.T) {
+	for text, want := range map[string]bool{"b:1 is too old [front-bypassed]": true, "lost [front-stranded]": false} {
+		x := &rehearsed{name: "m", primary: "a", warnings: []string{text}}
+		x.failBypasses()
+		var got strings.Builder
+		x.print(&got)
+		if x.hasGaps() != want || strings.Count(got.String(), text) != 1 {
+			t.Errorf("gaps: %t, want %t; check prints:\n%s", x.hasGaps(), want, got.String())
+		}
+	}
+}
