@@ -47,7 +47,7 @@ type shardPorts struct {
 
 func (p *shardPorts) lookUp(name string, known *shardlist.Ports) (*shardlist.Ports, error) {
 	if known != nil && known.Version > 0 && len(p.shardsOf(known.Cluster())) > 0 {
-		return p.listOf(known.Cluster(), known)
+		return p.listOf(known.Cluster(), known, name)
 	}
 	own, isKnown := p.s.monitor.ShardOf(name)
 	if agreed := p.s.ledger.Primary(name); agreed != nil && agreed.Shard.ID != "" {
@@ -56,7 +56,7 @@ func (p *shardPorts) lookUp(name string, known *shardlist.Ports) (*shardlist.Por
 	alone := &shardlist.Ports{Shards: []shardlist.Named{{ID: own.ID, Name: name}}}
 	switch _, isWatched := p.s.monitor.Address(name); {
 	case own.ID != "":
-		list, err := p.listOf(own.Cluster(), nil)
+		list, err := p.listOf(own.Cluster(), new(shardlist.Ports), name)
 		if err != nil && own.Sole { // There is nothing to agree on, so its clients need not wait for that.
 			return alone, nil
 		}
@@ -85,13 +85,13 @@ func (p *shardPorts) listThatKnows(name string) (*shardlist.Ports, error) {
 	return found, nil
 }
 
-// listOf returns the agreed list of a cluster, or else proposes the first. That continues known, if there is one, so
-// that the ports outlast a loss of the group's log.
-func (p *shardPorts) listOf(cluster string, known *shardlist.Ports) (*shardlist.Ports, error) {
+// listOf returns the agreed list of a cluster, or else proposes the first. That continues known, so that the ports
+// outlast a loss of the group's log. If known is empty, the named shard gets the first port.
+func (p *shardPorts) listOf(cluster string, known *shardlist.Ports, name string) (*shardlist.Ports, error) {
 	if list := p.s.ledger.Ports(cluster); list != nil {
 		return list, nil
 	}
-	if first := p.updated(cluster, cmp.Or(known, new(shardlist.Ports))); first.Version > 0 {
+	if first := p.updated(cluster, known, name); first.Version > 0 {
 		p.propose(cluster, first)
 	}
 	return nil, errPortsPending
@@ -101,7 +101,7 @@ func (p *shardPorts) listOf(cluster string, known *shardlist.Ports) (*shardlist.
 func (p *shardPorts) review() {
 	for _, cluster := range p.s.ledger.ClustersWithPorts() {
 		list := p.s.ledger.Ports(cluster)
-		if next := p.updated(cluster, list); next != list {
+		if next := p.updated(cluster, list, ""); next != list {
 			p.propose(cluster, next)
 		}
 	}
@@ -117,10 +117,15 @@ func (p *shardPorts) shardsOf(cluster string) []*ledger.Primary {
 	return shards
 }
 
-func (p *shardPorts) updated(cluster string, list *shardlist.Ports) *shardlist.Ports {
+// updated gives ports to the shards that lack one, first to that with the name.
+func (p *shardPorts) updated(cluster string, list *shardlist.Ports, name string) *shardlist.Ports {
 	var watched []shardlist.Named
 	for _, shard := range p.shardsOf(cluster) {
-		watched = append(watched, shardlist.Named{ID: shard.Shard.ID, Name: shard.Name})
+		place := len(watched)
+		if shard.Name == name {
+			place = 0
+		}
+		watched = slices.Insert(watched, place, shardlist.Named{ID: shard.Shard.ID, Name: shard.Name})
 	}
 	return list.Updated(watched, func() bool {
 		var owned slot.Set

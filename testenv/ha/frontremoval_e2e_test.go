@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -33,6 +34,14 @@ func (g *growing) addShard(name string) *ha.Fleet {
 	f := g.StartSpare(g.t, name)
 	g.succeeds(append([]string{"shard", "add", name}, ha.Cluster(f.Servers).Addrs()...)...)
 	return f
+}
+
+func (s *clusterFront) awaitRemoval(name string) {
+	s.t.Helper()
+	testenv.Eventually(s.t, testenv.Patience, "the front port knows that "+name+" is removed", func() bool {
+		page, _ := fetchPage(s.http, "/metrics")
+		return strings.Contains(page, "master_name") && !strings.Contains(page, strconv.Quote(name))
+	})
 }
 
 // awaitSilentEnd requires that the front port closes a connection without a reply.
@@ -68,10 +77,7 @@ func TestPortOfARemovedShardShowsNoOtherShard(t *testing.T) {
 	for _, n := range g.Sentinels {
 		says(t, n, "OK", "SENTINEL", "REMOVE", "two")
 	}
-	testenv.Eventually(t, testenv.Patience, "the front port knows of the removal", func() bool {
-		page, _ := fetchPage(s.http, "/metrics")
-		return strings.Contains(page, ha.Name) && !strings.Contains(page, `"two"`)
-	})
+	s.awaitRemoval("two")
 	noError(t, syscall.Kill(primary.PID, syscall.SIGCONT))
 	client.play("=> 0")
 
@@ -91,7 +97,9 @@ func TestNextNewShardTakesAVacantFirstPort(t *testing.T) {
 	t.Parallel()
 	g := startGrowing(t)
 	s, two := g.front, g.addShard("two")
+	s.leadsTo(g.Fleet, two)
 	g.succeeds("shard", "remove", ha.Name, "--skip", "127.0.0.1")
+	s.awaitRemoval(ha.Name)
 	noError(t, g.Kill(syscall.SIGKILL, g.Fleet.Servers...))
 	awaitSilentEnd(t, dialPort(t, s.at(0)))
 	s.reload("")

@@ -83,8 +83,8 @@ func (all loads) verifyReplies(t *testing.T) {
 func TestClusterBehindAFrontPortNeverChanges(t *testing.T) {
 	t.Parallel()
 	c := ha.StartStrictCluster(t, ha.Options{Shipped: true, NoFront: true}, 2)
-	s := startClusterFront(t, c.Shards[1], reservePorts(t))
-	says(t, s.at(1), "PONG", "PING")
+	s := startClusterFront(t, c.Shards[1], reservePorts(t), "--name", c.Shards[1].Name())
+	s.leadsTo(c.Shards[1], c.Shards[0])
 	picture := func() string {
 		return replyOf(s.at(0), "CLUSTER", "SLOTS") + replyOf(s.at(1), "CLUSTER", "NODES") +
 			replyOf(s.at(1), "CLUSTER", "MYID")
@@ -97,10 +97,7 @@ func TestClusterBehindAFrontPortNeverChanges(t *testing.T) {
 		}
 		wantReply(t, c.Servers()[0], n.Addr, "CLUSTER", "NODES")
 	}
-	owner, other := s.at(0), s.at(1)
-	if replyOf(owner, "GET", lowKey) != "<nil>" { // The sentinels have begun to watch both shards at once.
-		owner, other = other, owner
-	}
+	owner, other := s.at(1), s.at(0)
 	wantReply(t, other, fmt.Sprintf("MOVED %d %s", lowSlot.First, owner.Addr), "GET", lowKey)
 
 	loads := s.startLoads()
@@ -229,8 +226,10 @@ func TestShardsKeepTheirPortsIfTheSentinelsLoseTheirLog(t *testing.T) {
 	for _, name := range []string{"two", "three"} {
 		op.succeeds(append([]string{"shard", "add", name}, ha.Cluster(c.StartSpare(t, name).Servers).Addrs()...)...)
 	}
-	op.succeeds("shard", "remove", "two")
 	one, three := c.Shards[0], c.Shards[2]
+	s.leadsTo(c.Shards...)
+	op.succeeds("shard", "remove", "two")
+	s.awaitRemoval("two")
 	s.reload("")
 	s.leadsTo(one, nil, three)
 	says(t, s.at(1), "connection refused", "PING")
@@ -296,9 +295,6 @@ func TestFrontPortStartsBesideAForgottenShard(t *testing.T) {
 	running := startClusterFront(t, c.Shards[0], reservePorts(t))
 	says(t, running.at(1), "PONG", "PING")
 	forgotten, other := c.Shards[0], c.Shards[1]
-	if replyOf(running.at(0), "GET", lowKey) != "<nil>" {
-		forgotten, other = other, forgotten
-	}
 	wanted := []string{replyOf(running.at(0), "CLUSTER", "MYID"), replyOf(running.at(1), "CLUSTER", "MYID")}
 	for _, n := range forgotten.Sentinels {
 		says(t, n, "OK", "SENTINEL", "REMOVE", forgotten.Name())
