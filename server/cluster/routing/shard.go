@@ -1,6 +1,8 @@
 package routing
 
 import (
+	"context"
+
 	"valkey/internal/slot"
 	"valkey/protocol/shardlist"
 	"valkey/server/cluster/slotmap"
@@ -33,6 +35,9 @@ type Shard interface {
 	// Answer returns the slot map in reply to CLUSTER SYNCSLOTS ASK, which the shard named by asker has sent about the
 	// given slots.
 	Answer(asker string, slots *slot.Set) (*slotmap.Map, error)
+	// Relay is for CLUSTER SYNCSLOTS RELAY on a replica. It returns a function that gets the primary's Answer within a
+	// bounded time, and must be called without the engine lock.
+	Relay(asker string, slots *slot.Set) (ask func(context.Context) (slotmap.Record, error), err error)
 	// Obey carries out a sentinel's order, and returns the IDs for its reply.
 	Obey(o shardlist.Order) (unreached []string, err error)
 

@@ -11,6 +11,7 @@ const (
 	errOnReplica    = resp.Error("READONLY Only the primary changes the slot map")
 	errNotLeading   = resp.Error("TRYAGAIN This primary cannot write at the moment")
 	errNoAnswer     = resp.Error("TRYAGAIN This server cannot answer for its shard at the moment")
+	errNoRelay      = resp.Error("TRYAGAIN This replica cannot ask its primary at the moment")
 	errMoving       = resp.Error("TRYAGAIN Some of the slots are moving")
 	errHasMap       = resp.Error("ERR This server is a shard already")
 	errNoMap        = resp.Error("ERR This server is not a shard yet")

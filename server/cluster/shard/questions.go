@@ -3,26 +3,15 @@ package shard
 import (
 	"context"
 	"errors"
-	"strconv"
-	"time"
 
 	"valkey/internal/clock"
 	"valkey/internal/slot"
 	"valkey/server/cluster/slotmap"
 	"valkey/server/cluster/topology"
-	"valkey/server/peer"
 )
 
-const (
-	// questionTimeout limits a request for another shard's map. If that shard's primary is silent, the bus may know its
-	// successor by the next attempt.
-	questionTimeout = time.Second
-	// answerBytesMax limits the reply to a request for another shard's slot map. It fits the largest map, in which every
-	// slot is a separate range.
-	answerBytesMax = 2 << 20
-	// complaintMs is the minimum interval between warnings about failed requests for another shard's slot map.
-	complaintMs = 30_000
-)
+// complaintMs is the minimum interval between warnings about failed requests for another shard's slot map.
+const complaintMs = 30_000
 
 var errNoPrimary = errors.New("the bus knows no primary of the shard")
 
@@ -36,13 +25,12 @@ func (s *Shard) ask(q *slotmap.Question) {
 		s.failed(q, errNoPrimary)
 		return
 	}
-	access := s.Mover.AccessTo(primary)
-	command := []string{"CLUSTER", "SYNCSLOTS", "ASK", s.rules.Map().Shard}
-	for _, r := range q.Slots().Ranges() {
-		command = append(command, strconv.Itoa(r.First), strconv.Itoa(r.Last))
+	r := request{primary: s.Mover.AccessTo(primary), asker: s.rules.Map().Shard, slots: q.Slots()}
+	for _, replica := range primary.Replicas {
+		r.replicas = append(r.replicas, s.Mover.AccessTo(replica))
 	}
 	s.running.Go(func() { // Wait waits for this goroutine, which ends with Context or after questionTimeout.
-		answer, err := exchange(s.Context, access, command)
+		answer, err := r.send(s.Context)
 		if s.Context.Err() != nil {
 			return
 		}
@@ -56,6 +44,24 @@ func (s *Shard) ask(q *slotmap.Question) {
 	})
 }
 
+// Relay returns a function that passes the question of the shard asker on to this replica's primary. It implements
+// routing.Shard.
+func (s *Shard) Relay(asker string, slots *slot.Set) (func(context.Context) (slotmap.Record, error), error) {
+	primary := s.Router.View().Myself.Primary
+	if primary == nil {
+		return nil, errNoRelay
+	}
+	// The request lists no replicas, so a question is never passed on twice.
+	r := request{primary: s.Mover.AccessTo(primary), asker: asker, slots: slots}
+	return func(ctx context.Context) (slotmap.Record, error) {
+		answer, err := r.send(ctx)
+		if err != nil && !errors.Is(err, errNoAnswer) {
+			err = errNoRelay
+		}
+		return answer, err
+	}, nil
+}
+
 func (s *Shard) primaryOf(shard string) *topology.Node {
 	for _, n := range s.Router.View().Nodes {
 		if n.ShardID == shard && !n.Replica && n.IP != "" {
@@ -63,27 +69,6 @@ func (s *Shard) primaryOf(shard string) *topology.Node {
 		}
 	}
 	return nil
-}
-
-// exchange sends command on a new connection, and parses the reply as a slot map. It runs without the engine lock.
-func exchange(ctx context.Context, access peer.Access, command []string) (slotmap.Record, error) {
-	ctx, cancel := context.WithTimeout(ctx, questionTimeout)
-	defer cancel()
-	conn, err := access.Dial(ctx)
-	if err != nil {
-		return slotmap.Record{}, err
-	}
-	defer conn.Close()
-	defer context.AfterFunc(ctx, conn.Interrupt)()
-	conn.Replies.Bound(1, answerBytesMax)
-	if err := conn.Login(access); err != nil {
-		return slotmap.Record{}, err
-	}
-	reply, err := conn.Ask(command...)
-	if err != nil {
-		return slotmap.Record{}, err
-	}
-	return slotmap.Parse(reply.Str)
 }
 
 func (s *Shard) failed(q *slotmap.Question, err error) {

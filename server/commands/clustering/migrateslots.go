@@ -87,6 +87,8 @@ func syncSlots(c *engine.Call) error {
 		return establish(c)
 	case c.Is(2, "ask") && routing.ShardOf(c.Server) != nil:
 		return answerShard(c)
+	case c.Is(2, "relay") && routing.ShardOf(c.Server) != nil && !cl.Replays:
+		return relayQuestion(c)
 	case c.Is(2, "finish"):
 		return passOn(c, routing.ImportTrackerOf(c.Server).Finish(c.Argv[3:], cl.Replays))
 	case cl.Replays, word == slotjob.Capabilities:

@@ -1,6 +1,8 @@
 package clustering
 
 import (
+	"context"
+
 	"valkey/frontend/command"
 	"valkey/frontend/session"
 	"valkey/internal/slot"
@@ -253,6 +255,50 @@ func answerShard(c *engine.Call) error {
 		c.Reply.BulkString(m.String())
 	}
 	return err
+}
+
+// relayed is the task of a client whose question this replica has passed on to its primary.
+type relayed struct {
+	cancel context.CancelFunc
+	answer slotmap.Record
+	err    error
+}
+
+func (*relayed) Step(int) (more bool) { return false }
+func (t *relayed) End()               { t.cancel() }
+
+// relayQuestion handles CLUSTER SYNCSLOTS RELAY, which has the arguments and the reply of ASK. A replica passes it on
+// to its primary, and never answers from its own map, which may be behind or have a record that a failover will lose.
+func relayQuestion(c *engine.Call) error {
+	if t, done := c.Deferred().(*relayed); done {
+		if t.err == nil {
+			c.Reply.BulkString(t.answer.String())
+		}
+		return t.err
+	}
+	if !routing.Of(c.Server).View().Myself.Replica { // The asker has yet to hear of a failover.
+		return answerShard(c)
+	}
+	if len(c.Argv) < 4 || !c.MayDefer() {
+		return engine.ErrSyntax
+	}
+	slots, err := parseRanges(c.Argv[4:])
+	if err != nil {
+		return err
+	}
+	ask, err := routing.ShardOf(c.Server).Relay(string(c.Argv[3]), slots)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	t := &relayed{cancel: cancel}
+	finish, workers := c.DeferOutside(t), c.Server.Workers
+	workers.Go(func(server context.Context) {
+		defer context.AfterFunc(server, cancel)()
+		t.answer, t.err = ask(ctx)
+		workers.Locked(finish)
+	})
+	return nil
 }
 
 // replayRecord handles CLUSTER SYNCSLOTS MAP <record>, a change of the shard's slot map. It occurs only in the
