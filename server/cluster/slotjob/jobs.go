@@ -141,7 +141,7 @@ func (js *Jobs) Tick(now Now) []Action {
 			js.pauseEnded(j)
 		case j.granted():
 			js.tryFinish(j, false)
-		case now.Ms.MsSince(j.heardMs) > now.TimeoutMs:
+		case now.Ms.MsSince(j.heardMs) > now.TimeoutMs, js.holdsInVain(j):
 			js.fail(j, whySilent)
 		default:
 			js.ping(j)

@@ -37,6 +37,10 @@ const lingerMs = 1000
 // another connection. It is above the usual time of a failover, so that the question goes to a living primary.
 const grantLateMs = 1200
 
+// targetSilentMs is how long a source holds writers for a target that says nothing. A target that is merely slow sends
+// an Ack within ackPeriodMs and a tick.
+const targetSilentMs = ackPeriodMs + 2*TickMs
+
 // mayBeginInShard refuses a job on a server that could not record its outcome.
 func mayBeginInShard(s *Shard) error {
 	switch {
@@ -108,8 +112,15 @@ func (js *Jobs) recordAndSay(j *Job, record slotmap.Record, w Word, forMs int64)
 // disk is full thus fails the move early. Once the slots have been given away, a full disk would leave them unserved.
 func (js *Jobs) trySourceDisks(j *Job) {
 	if js.now.Shard != nil {
+		j.heardMs = js.now.Ms // The target has just asked for the pause.
 		js.recordAndSay(j, slotmap.Record{Shard: j.record.Shard}, Paused, js.now.TimeoutMs)
 	}
+}
+
+// holdsInVain reports whether j holds writers for a target that has gone silent. Only a strict cluster can call a move
+// off at that point without risk.
+func (js *Jobs) holdsInVain(j *Job) bool {
+	return js.now.Shard != nil && j.State == FailoverPaused && js.now.Ms.MsSince(j.heardMs) >= targetSilentMs
 }
 
 // targetHeardInShard handles the SYNCSLOTS subcommand w on the migration's target, in a strict cluster. The first slot

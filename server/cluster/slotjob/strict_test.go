@@ -107,3 +107,20 @@ func TestTargetAsksIfTheGrantIsLate(t *testing.T) {
 		}
 	}
 }
+
+func TestSourceHoldsWritersOnlyForATargetThatIsHeard(t *testing.T) {
+	for _, isHeard := range []bool{true, false} {
+		m := beginStrictMove(t)
+		e := m.source
+		e.now.Ms = e.now.Ms.AddMs(1100)
+		e.rules.Tick(e.now)
+		if isHeard {
+			m.step(e, slotjob.Heard{Word: slotjob.Ack})
+		}
+		e.now.Ms = e.now.Ms.AddMs(100)
+		e.rules.Tick(e.now)
+		if held, _ := e.rules.Held(); held.Has(0) != isHeard || e.job.Ended() == isHeard {
+			t.Errorf("with isHeard %t, the export is in %s and holds %d slots", isHeard, e.job.State, held.Len())
+		}
+	}
+}
