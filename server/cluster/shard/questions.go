@@ -27,7 +27,9 @@ func (s *Shard) ask(q *slotmap.Question) {
 	}
 	r := request{primary: s.Mover.AccessTo(primary), asker: s.rules.Map().Shard, slots: q.Slots()}
 	for _, replica := range primary.Replicas {
-		r.replicas = append(r.replicas, s.Mover.AccessTo(replica))
+		if replica.IP != "" {
+			r.replicas = append(r.replicas, s.Mover.AccessTo(replica))
+		}
 	}
 	s.running.Go(func() { // Wait waits for this goroutine, which ends with Context or after questionTimeout.
 		answer, err := r.send(s.Context)
@@ -48,7 +50,7 @@ func (s *Shard) ask(q *slotmap.Question) {
 // routing.Shard.
 func (s *Shard) Relay(asker string, slots *slot.Set) (func(context.Context) (slotmap.Record, error), error) {
 	primary := s.Router.View().Myself.Primary
-	if primary == nil {
+	if primary == nil || primary.IP == "" {
 		return nil, errNoRelay
 	}
 	// The request lists no replicas, so a question is never passed on twice.
