@@ -111,7 +111,7 @@ func (r *rig) ratesBesideStock(ctx context.Context, c *ha.StrictCluster) ([]rate
 	if _, err := nodes.AwaitWhole(ctx); err != nil {
 		return nil, err
 	}
-	ports := r.newShardPorts(c)
+	ports := r.newShardPorts(len(c.Shards))
 	front := ports[0]
 	defer kill(front)
 	if err := r.startShardFront(front, c, "--cluster"); err != nil {
@@ -167,8 +167,8 @@ func (r *rig) shardedRates(ctx context.Context, to entrances) (all []rates, err 
 }
 
 // newShardPorts returns consecutive ports, one for each shard. Only the first one's process is to be started.
-func (r *rig) newShardPorts(c *ha.StrictCluster) (ports []*process) {
-	for range c.Shards {
+func (r *rig) newShardPorts(shards int) (ports []*process) {
+	for range shards {
 		ports = append(ports, r.newProcess())
 	}
 	return ports

@@ -4,21 +4,29 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
+	"slices"
+	"strings"
 	"time"
 
 	"valkey/testenv"
 	"valkey/testenv/ha"
 )
 
-// calmLines keeps the bus of hundreds of servers quiet enough for one machine. A front port has no part in it.
+// realShardsMax is how many of the shards are real. The sentinels count that many as a large cluster.
+const realShardsMax = 17
+
+// calmLines keeps the bus of dozens of servers quiet enough for one machine. A front port has no part in it.
 const calmLines = "save \"\"\ncluster-node-timeout 3600000\nhz 1\n"
 
 // idleShards prints the CPU time and memory of a front port for many shards, without clients and with an idle one on
 // each shard.
 func idleShards(ctx context.Context, r *rig) error {
-	each := ha.Options{Servers: r.ours, Sentinels: r.ours, DownAfter: time.Minute, Size: 2, Lines: calmLines}
-	return withShards(ctx, each, r.shards, func(c *ha.StrictCluster) error {
+	each := ha.Options{Servers: r.ours, Sentinels: r.ours, DownAfter: time.Minute, Lines: calmLines}
+	return withShards(ctx, each, min(r.shards, realShardsMax), func(c *ha.StrictCluster) error {
+		ctx, stop := context.WithCancel(ctx)
+		defer stop()
 		if err := r.setRecoveryTime(c); err != nil {
 			return err
 		}
@@ -58,9 +66,13 @@ func (r *rig) setRecoveryTime(c *ha.StrictCluster) error {
 // openShardPorts starts a front port with --cluster, and waits until it serves all shards. It asks by HTTP, since a
 // client would make it open links.
 func (r *rig) openShardPorts(ctx context.Context, c *ha.StrictCluster) ([]*process, error) {
-	web := r.newProcess()
-	ports := r.newShardPorts(c)
-	if err := r.startShardFront(ports[0], c, "--cluster", "--http-port", web.port); err != nil {
+	copies, err := startShardCopies(ctx, c.Shards[0].SentinelAddrs(), r.shards)
+	if err != nil {
+		return nil, err
+	}
+	web, ports := r.newProcess(), r.newShardPorts(r.shards)
+	relays := strings.Join(slices.Collect(maps.Values(copies.relays)), ",")
+	if err := r.startShardFront(ports[0], c, "--cluster", "--http-port", web.port, "--sentinels", relays); err != nil {
 		return nil, err
 	}
 	for _, p := range ports {

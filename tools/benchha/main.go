@@ -49,7 +49,7 @@ func main() {
 	flag.IntVar(&o.port, "port", 23000, "the first of the ports that front and mass use")
 	flag.IntVar(&o.clusterPort, "cluster-port", 7101, "the first of the ports of a cluster's nodes")
 	flag.IntVar(&o.primaries, "primaries", 200, "how many mass starts, each with a replica")
-	flag.IntVar(&o.shards, "shards", 100, "how many front-shards-idle starts, each with two servers")
+	flag.IntVar(&o.shards, "shards", 100, "how many the front port of front-shards-idle serves")
 	flag.DurationVar(&o.recoverWithin, "recover-within", 1500*time.Millisecond, "their recovery time; 0 is none")
 	flag.IntVar(&o.keys, "keys", 1_000_000, "how many keys undo has")
 	flag.IntVar(&o.sessions, "sessions", 10, "the percentage of those that it restores")
