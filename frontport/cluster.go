@@ -160,7 +160,7 @@ func (p *place) isDue() bool { return !p.isOpen && time.Since(p.triedAt) >= reop
 func (c *cluster) openPorts(list *shardlist.Ports) {
 	before := len(c.service.ports())
 	for distance, p := range c.places {
-		if list.IsVacant(distance) && p.port == nil { // Nobody would accept the clients of a port that a reload has passed on.
+		if list.IsVacant(distance) && p.port == nil { // A reload may have passed it on, and nobody would accept there.
 			c.drop(distance)
 		}
 		if !p.isDue() || list.IsVacant(distance) {

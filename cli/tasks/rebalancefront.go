@@ -60,7 +60,7 @@ func (t *reshaping) awaitFrontPorts(ctx context.Context, p *plan, source, target
 	return nil
 }
 
-// frontPortsThatBeginWith returns the front ports whose first port the leaving shard has. New clients may know no other.
+// frontPortsThatBeginWith returns the front ports whose first port the leaving shard has.
 func (t *removal) frontPortsThatBeginWith() ([]sentinels.FrontPort, error) {
 	all, staying := t.dir.presentSentinels(), t.staying()[0].name
 	ports := slices.DeleteFunc(frontPortsAt(all, staying), func(p sentinels.FrontPort) bool { return !p.ServesCluster })
@@ -88,10 +88,11 @@ func shardPortsAt(sentinel *remote.Node, name string) (*shardlist.Ports, error) 
 	if err != nil {
 		return nil, err
 	}
-	return shardlist.ParsePorts(string(reply.Str))
+	return shardlist.ParsePorts(reply.Str)
 }
 
-// checkFirstPort fails if the removal would leave a front port's first port without a shard.
+// checkFirstPort fails if the removal would leave a front port's first port without a shard. New clients may know no
+// other.
 func (t *removal) checkFirstPort() error {
 	ports, err := t.frontPortsThatBeginWith()
 	for _, p := range ports {

@@ -61,6 +61,6 @@
 //   - /ready must fail by the end of the wait, when the first new client is turned away. That wait begins
 //     anew when a port goes to another shard.
 //   - When a port goes to another shard, a session may be closed if that shard cannot prove which requests have run.
-//   - The port of a removed shard may close all clients after any trouble, and must once that shard's servers have stopped.
+//   - The port of a removed shard may close all clients after any trouble, and must once its servers have stopped.
 //   - A port that reaches no current sentinel is judged by the shard that it was last told of.
 package frontsim

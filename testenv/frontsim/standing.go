@@ -151,7 +151,8 @@ func (s *standing) hear(from *sentinel, v *view) {
 
 // isAboutOther reports whether v is about a shard that has never had the port, as a vacant port hears.
 func (s *standing) isAboutOther(v *view) bool {
-	return !slices.ContainsFunc(s.fleet.layouts, func(l *layout) bool { return l.behind(s.of.distance) == v.primary.shard })
+	hasPort := func(l *layout) bool { return l.behind(s.of.distance) == v.primary.shard }
+	return !slices.ContainsFunc(s.fleet.layouts, hasPort)
 }
 
 // isNews reports whether v supersedes the port's current view. A view of another shard does so only while the port

@@ -15,8 +15,8 @@ import (
 // copyMark separates the name of a real shard from the number of its copy.
 const copyMark = "#"
 
-// shardCopies stands between a front port and the sentinels, and shows it each shard several times, under other names and
-// IDs. Hundreds of real servers would overload one machine. The front port does for a copy all that it does for a shard.
+// shardCopies stands between a front port and the sentinels, and shows it each shard several times, under other names
+// and IDs. Hundreds of real servers would overload one machine. A copy costs the front port as much as a shard.
 type shardCopies struct {
 	// total is the number of shards to show.
 	total int
