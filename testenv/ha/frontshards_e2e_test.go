@@ -195,7 +195,10 @@ func TestShardWithoutAPortIsNeverNamed(t *testing.T) {
 	if !slices.ContainsFunc(replies, func(r string) bool { return strings.Contains(r, "SLOTDOWN The front port") }) {
 		t.Errorf("the keys of the two shards get %q", replies)
 	}
-	for _, whole := range [][]any{{"FLUSHALL"}, {"SCAN", 0}, {"KEYS", "*"}, {"DBSIZE"}, {"FUNCTION", "FLUSH"}} {
+	for _, whole := range [][]any{
+		{"FLUSHALL"}, {"SCAN", 0}, {"KEYS", "*"}, {"DBSIZE"}, {"FUNCTION", "FLUSH"}, {"SCRIPT", "FLUSH"},
+		{"ACL", "DELUSER", "former"}, {"CONFIG", "SET", "hz", 10},
+	} {
 		wantReply(t, s.at(0), "SLOTDOWN", whole...)
 	}
 	noError(t, squatter.Close())

@@ -46,11 +46,11 @@ func (f front) redirection(word string, slot int, to *topology.Node) error {
 	return errRedirection(word, slot, f.Host, port)
 }
 
-// refuseForPart refuses a command without keys that is about all of them, such as FLUSHALL or SCAN, while the caller's
+// refuseForPart refuses a command that is meant for all shards, such as FLUSHALL or ACL DELUSER, while the caller's
 // front port lacks the port of a shard with slots. A library sends it to each node that it is shown, and would take the
 // replies for those of the whole cluster.
 func (r *Router) refuseForPart(c *engine.Call) error {
-	if !c.Client.HasShardPorts() || c.Queueing() || !concernsData(c) {
+	if !c.Client.HasShardPorts() || c.Queueing() || !isForAllShards(c) {
 		return nil
 	}
 	f := r.frontOf(c.Client)
@@ -60,8 +60,15 @@ func (r *Router) refuseForPart(c *engine.Call) error {
 	return nil
 }
 
-func concernsData(c *engine.Call) bool {
+// isForAllShards is asked of commands without keys. SCRIPT LOAD is left out, since the other shards' clients need it,
+// and a shard that has missed it says so.
+func isForAllShards(c *engine.Call) bool {
 	for cmd := range c.Commands {
+		switch cmd.FullName {
+		case "acl|setuser", "acl|deluser", "acl|setrole", "acl|delrole", "acl|save", "acl|load", "config|set",
+			"config|rewrite", "script|flush":
+			return true
+		}
 		if cmd.Flags.Has(command.Write) || cmd.Categories&command.CategoryKeyspace != 0 {
 			return true
 		}
