@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"syscall"
@@ -91,6 +93,31 @@ func TestPortOfARemovedShardShowsNoOtherShard(t *testing.T) {
 	s.awaitPage("/accepting", "200 OK")
 	noError(t, two.Start(two.Servers...)) // Whatever runs at that address now is none of the port's business.
 	awaitSilentEnd(t, dialPort(t, s.at(1)))
+}
+
+func TestPortOfARemovedShardLeavesAnAddressThatANewShardHas(t *testing.T) {
+	t.Parallel()
+	g := startGrowing(t)
+	s, two := g.front, g.addShard("two")
+	s.awaitPage(fmt.Sprint("/ready/", s.first+1), "200 OK")
+	g.succeeds("shard", "remove", "two")
+	s.awaitRemoval("two")
+
+	noError(t, syscall.Kill(s.PID(), syscall.SIGSTOP)) // No probe is to see the restart.
+	noError(t, g.Kill(syscall.SIGKILL, two.Servers...))
+	for _, n := range two.Servers {
+		files, _ := filepath.Glob(filepath.Join(filepath.Dir(two.Log(n)), "*"))
+		for _, path := range files {
+			if name := filepath.Base(path); name != "node.conf" && path != two.Log(n) {
+				noError(t, os.RemoveAll(path))
+			}
+		}
+	}
+	noError(t, two.StartServers(t.Context()))
+	g.succeeds(append([]string{"shard", "add", "three"}, ha.Cluster(two.Servers).Addrs()...)...)
+	noError(t, syscall.Kill(s.PID(), syscall.SIGCONT))
+	says(t, s.at(2), replyOf(two.Servers[0], "CLUSTER", "MYSHARDID"), "CLUSTER", "MYSHARDID")
+	s.awaitPage(fmt.Sprint("/ready/", s.first+1), "the shard of this port has been removed")
 }
 
 func TestNextNewShardTakesAVacantFirstPort(t *testing.T) {
