@@ -27,8 +27,9 @@ func (f *port) isPortOf(primary shardlist.Named) bool {
 	return list != nil && !list.IsVacant(f.distance) && list.Shards[f.distance] == primary
 }
 
-// isPrimaryGone reports whether a removed shard's last primary has stopped serving. The probes can miss a restart, after
-// which its address may be a new shard's. Clients would then use that shard through a port that follows no failover.
+// isPrimaryGone reports whether a removed shard's last primary has stopped serving. The probes can miss a restart,
+// after which its address may be a new shard's. Clients would then use that shard through a port that follows no
+// failover.
 func (f *port) isPrimaryGone() (isGone bool) {
 	address := f.follower.route.Load().primary
 	for _, other := range f.cluster.service.ports() {
