@@ -58,7 +58,10 @@ func TestOlderReplicaIsReportedBeforeItBypassesTheFrontPort(t *testing.T) {
 	remove := []string{"shard", "remove", source.Name(), "--dry-run"}
 	op.fails(cause+": "+old.Addr, append(remove, "--timeout", "3")...)
 	op.prints("which --skip accepts", append(remove, "--skip", "127.0.0.1")...)
-	op.prints("Dry run", "shard", "remove", ha.Name, "--dry-run") // Slots may leave that shard.
+	leaving := op.succeeds("shard", "remove", ha.Name, "--dry-run", "--skip", "127.0.0.1") // It has the first port.
+	if strings.Contains(leaving, "which --skip accepts") {
+		t.Errorf("slots may leave the shard of the older replica, but the plan warns:\n%s", leaving)
+	}
 
 	noError(t, target.Kill(syscall.SIGTERM, old))
 	old.Program = ""

@@ -286,7 +286,7 @@ func TestOlderServersAreReportedForBypassingTheFrontPort(t *testing.T) {
 	s := startClusterFront(t, c.Shards[0], reservePorts(t))
 	says(t, c.Shards[0].Sentinels[0], "[front-bypassed]", "SENTINEL", "CKQUORUM", ha.Name)
 	op := &operator{Fleet: c.Shards[0], t: t, cli: testenv.Ours.Tool(t, "valkey-cli")}
-	op.fails("too old for --cluster", "shard", "remove", ha.Name, "--timeout", "3")
+	op.fails("too old for --cluster", "shard", "remove", c.Shards[1].Name(), "--timeout", "3")
 	loads := s.startLoads()
 	loads.awaitRound(t)
 	loads.verifyReplies(t)
