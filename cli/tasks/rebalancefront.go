@@ -60,8 +60,8 @@ func (t *reshaping) awaitFrontPorts(ctx context.Context, p *plan, source, target
 	return nil
 }
 
-// frontPortsThatBeginWith returns the front ports whose first port the leaving shard has.
-func (t *removal) frontPortsThatBeginWith() ([]sentinels.FrontPort, error) {
+// frontPortsLosingFirstPort returns the front ports whose first port the leaving shard has.
+func (t *removal) frontPortsLosingFirstPort() ([]sentinels.FrontPort, error) {
 	all, staying := t.dir.presentSentinels(), t.staying()[0].name
 	ports := slices.DeleteFunc(frontPortsAt(all, staying), func(p sentinels.FrontPort) bool { return !p.ServesCluster })
 	if len(ports) == 0 { // The question below would make the sentinels keep a list.
@@ -79,7 +79,7 @@ func (t *removal) frontPortsThatBeginWith() ([]sentinels.FrontPort, error) {
 			return nil, nil
 		}
 	}
-	return nil, fmt.Errorf("no sentinel says which shard has the first of the front ports' ports: %w",
+	return nil, fmt.Errorf("no sentinel reports which shard has the front ports' first port: %w",
 		errors.Join(failures...))
 }
 
@@ -94,7 +94,7 @@ func shardPortsAt(sentinel *remote.Node, name string) (*shardlist.Ports, error) 
 // checkFirstPort fails if the removal would leave a front port's first port without a shard. New clients may know no
 // other.
 func (t *removal) checkFirstPort() error {
-	ports, err := t.frontPortsThatBeginWith()
+	ports, err := t.frontPortsLosingFirstPort()
 	for _, p := range ports {
 		if !t.opts.skips(p.IP) {
 			return fmt.Errorf("%s has the first port of the front port on %s, which new clients need to start. Remove "+
@@ -107,7 +107,7 @@ func (t *removal) checkFirstPort() error {
 
 // noteFirstPort is checkFirstPort for a dead shard, whose port serves nobody as it is.
 func (t *removal) noteFirstPort(p *plan) {
-	if ports, _ := t.frontPortsThatBeginWith(); len(ports) > 0 { // The other shards must not wait for a note.
+	if ports, _ := t.frontPortsLosingFirstPort(); len(ports) > 0 { // An error must not delay the repair.
 		p.note("%s has the first port of the front ports. Clients that know no other port cannot start until you have "+
 			"run shard add, since the next new shard takes that port", t.leaving)
 	}

@@ -155,8 +155,8 @@ func (s *standing) isAboutOther(v *view) bool {
 	return !slices.ContainsFunc(s.fleet.layouts, hasPort)
 }
 
-// isNews reports whether v supersedes the port's current view. A view of another shard does so only while the port
-// is not on the shard that the layout gives it.
+// isNews reports whether v replaces the primary that the port knows. A view of another shard does so only if the layout
+// assigns the port a different shard than that primary's.
 func (s *standing) isNews(v *view) bool {
 	switch {
 	case s.told == nil:

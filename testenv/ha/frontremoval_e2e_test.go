@@ -91,7 +91,7 @@ func TestPortOfARemovedShardShowsNoOtherShard(t *testing.T) {
 	awaitSilentEnd(t, idle)
 	s.awaitPage(fmt.Sprint("/ready/", s.first+1), "the shard of this port has been removed")
 	s.awaitPage("/accepting", "200 OK")
-	noError(t, two.Start(two.Servers...)) // Whatever runs at that address now is none of the port's business.
+	noError(t, two.Start(two.Servers...)) // The port must not reconnect to that address.
 	awaitSilentEnd(t, dialPort(t, s.at(1)))
 }
 

@@ -276,7 +276,7 @@ func relayQuestion(c *engine.Call) error {
 		}
 		return t.err
 	}
-	if !routing.Of(c.Server).View().Myself.Replica { // The asker has yet to hear of a failover.
+	if !routing.Of(c.Server).View().Myself.Replica { // The asker's view predates this server's promotion.
 		return answerShard(c)
 	}
 	if len(c.Argv) < 4 || !c.MayDefer() {
