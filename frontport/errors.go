@@ -18,6 +18,7 @@ const (
 
 var (
 	errNoAnswer = errors.New("the server does not answer")
+	errStranger = errors.New("another server has the address of the removed shard's primary")
 	// errHangsUp is never sent; see route.hangsUp.
 	errHangsUp = errors.New("the port has no shard")
 )

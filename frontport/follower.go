@@ -45,6 +45,8 @@ type route struct {
 	isAdapted atomic.Bool
 	// isHeld is set while the sentinels prepare the hand-over of such a primary.
 	isHeld atomic.Bool
+	// hasMetStranger is set once a server at that address has denied being of the port's removed shard.
+	hasMetStranger atomic.Bool
 }
 
 // Sequence numbers of the commands sent to a sentinel: the login, the queries of one round, and a check-in. While a

@@ -55,8 +55,12 @@ func (d *dispatcher) introduce(conn net.Conn, config *tls.Config, greet func(io.
 func (d *dispatcher) dialLink(
 	ctx context.Context, r *route, how core.Dial,
 ) (w *wire, level keep.LinkLevel, err error) {
-	number := fmt.Sprint(how.Number | keep.AsksForMigration)
-	greeting := resp.AppendCommand(nil, keep.Command, keep.Version, keep.Link, number)
+	words := []string{keep.Command, keep.Version, keep.Link, fmt.Sprint(how.Number | keep.AsksForMigration)}
+	removed := d.port.removedShard()
+	if removed != "" { // No sentinel watches the address any more, and another server may have taken it.
+		words = append(words, removed)
+	}
+	greeting := resp.AppendCommand(nil, words...)
 	w, err = d.dialWire(ctx, r, how, func(server io.ReadWriter) error {
 		answer, err := request(server, greeting)
 		if err != nil {
@@ -67,14 +71,19 @@ func (d *dispatcher) dialLink(
 			level = known
 			return nil
 		}
-		if err = core.RefusalOf(answer); errors.Is(err, core.ErrNoSessions) {
+		switch err = core.RefusalOf(answer); {
+		case !errors.Is(err, core.ErrNoSessions):
+			return err
+		case removed != "":
+			r.hasMetStranger.Store(true)
+			return errStranger
+		default:
 			if d.port.follower.isMoving.Load() {
 				r.isAdapted.Store(true)
 			}
 			r.refusedLinkAt.Store(new(time.Now()))
 			return core.ErrNoLinks
 		}
-		return err
 	})
 	return w, level, err
 }

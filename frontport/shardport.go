@@ -17,6 +17,14 @@ func (f *port) isVacant() bool {
 	return list != nil && list.IsVacant(f.distance)
 }
 
+// removedShard returns the ID of the shard that the port has led to, if that has been removed. Otherwise it returns "".
+func (f *port) removedShard() string {
+	if routed := f.follower.routed.Load(); routed != nil && f.isVacant() {
+		return routed.ID
+	}
+	return ""
+}
+
 // isPortOf reports whether the port is that primary's own. It reports to no other, under which the sentinels would
 // list it.
 func (f *port) isPortOf(primary shardlist.Named) bool {
@@ -28,12 +36,15 @@ func (f *port) isPortOf(primary shardlist.Named) bool {
 }
 
 // isPrimaryGone reports whether a removed shard's last primary has stopped serving. The probes can miss a restart,
-// after which its address may be a new shard's. Clients would then use that shard through a port that follows no
-// failover.
+// after which its address may be another server's. The server may also join the cluster again. Clients would then use
+// its shard through a port that follows no failover.
 func (f *port) isPrimaryGone() (isGone bool) {
-	address := f.follower.route.Load().primary
+	r := f.follower.route.Load()
+	if r.hasMetStranger.Load() {
+		return true
+	}
 	for _, other := range f.cluster.service.ports() {
-		if !other.isVacant() && other.follower.route.Load().primary == address {
+		if !other.isVacant() && other.follower.route.Load().primary == r.primary {
 			return true
 		}
 	}

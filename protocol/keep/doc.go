@@ -13,6 +13,8 @@
 //
 //	KEEPSESSION 1 LINK number    ──▶ +OK loops, and a word for the LinkLevel that the number asks for
 //
+// A shard's ID may follow the number. Any server that is not of that shard then refuses the link as an unknown command.
+//
 // On a link, NEW and RESUME may be followed by Terms. The server may then protect the session, that is, replicate
 // receipts that let it survive a crash (docs/adr/0025-receipts.md), and the front port sends nothing before the first
 // progress report. Terms with a Recovery continue a session whose server was lost:

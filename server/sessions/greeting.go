@@ -9,6 +9,7 @@ import (
 	"valkey/frontend/session"
 	"valkey/internal/clock"
 	"valkey/protocol/keep"
+	"valkey/server/cluster/routing"
 )
 
 // arrival is a session from a front port that is still in its handshake. It implements session.Arrival.
@@ -36,7 +37,7 @@ func (k *Keeper) greet(conn *netloop.Conn, cl *session.Client, args [][]byte) bo
 		return false
 	}
 	switch word := string(args[1]); {
-	case len(args) == 3 && word == keep.Link:
+	case word == keep.Link && (len(args) == 3 || len(args) == 4 && k.isOfShard(string(args[3]))):
 		k.loop = conn.Loop()
 		return share(conn, cl, args[2])
 	case word != keep.New && word != keep.Resume:
@@ -53,6 +54,11 @@ func (k *Keeper) greet(conn *netloop.Conn, cl *session.Client, args [][]byte) bo
 		return ok
 	}
 	return false
+}
+
+func (k *Keeper) isOfShard(id string) bool {
+	view := routing.View(&k.engine.Parts)
+	return view != nil && view.Myself.ShardID == id
 }
 
 // share turns conn into a link that multiplexes many sessions. A replica accepts links too, and refuses each session on

@@ -95,15 +95,19 @@ func TestPortOfARemovedShardShowsNoOtherShard(t *testing.T) {
 	awaitSilentEnd(t, dialPort(t, s.at(1)))
 }
 
-func TestPortOfARemovedShardLeavesAnAddressThatANewShardHas(t *testing.T) {
-	t.Parallel()
-	g := startGrowing(t)
+// replaceUnseen removes the shard of the second port, and starts empty servers at its addresses. It leaves the front
+// port stopped, so that no probe sees the restart.
+func (g *growing) replaceUnseen() *ha.Fleet {
+	t := g.t
+	t.Helper()
 	s, two := g.front, g.addShard("two")
 	s.awaitPage(fmt.Sprint("/ready/", s.first+1), "200 OK")
 	g.succeeds("shard", "remove", "two")
 	s.awaitRemoval("two")
+	primary := two.Servers[0]
+	wantReply(t, primary, "OK", "KEEPSESSION", 1, "LINK", 0, replyOf(primary, "CLUSTER", "MYSHARDID"))
 
-	noError(t, syscall.Kill(s.PID(), syscall.SIGSTOP)) // No probe is to see the restart.
+	noError(t, syscall.Kill(s.PID(), syscall.SIGSTOP))
 	noError(t, g.Kill(syscall.SIGKILL, two.Servers...))
 	for _, n := range two.Servers {
 		files, _ := filepath.Glob(filepath.Join(filepath.Dir(two.Log(n)), "*"))
@@ -114,6 +118,24 @@ func TestPortOfARemovedShardLeavesAnAddressThatANewShardHas(t *testing.T) {
 		}
 	}
 	noError(t, two.StartServers(t.Context()))
+	return two
+}
+
+func TestPortOfARemovedShardSendsNothingToAStranger(t *testing.T) {
+	t.Parallel()
+	g := startGrowing(t)
+	s := g.front
+	g.replaceUnseen()
+	client := dialPort(t, s.at(1))
+	noError(t, syscall.Kill(s.PID(), syscall.SIGCONT))
+	awaitSilentEnd(t, client)
+	s.awaitPage(fmt.Sprint("/ready/", s.first+1), "the shard of this port has been removed")
+}
+
+func TestPortOfARemovedShardLeavesAnAddressThatANewShardHas(t *testing.T) {
+	t.Parallel()
+	g := startGrowing(t)
+	s, two := g.front, g.replaceUnseen()
 	g.succeeds(append([]string{"shard", "add", "three"}, ha.Cluster(two.Servers).Addrs()...)...)
 	noError(t, syscall.Kill(s.PID(), syscall.SIGCONT))
 	says(t, s.at(2), replyOf(two.Servers[0], "CLUSTER", "MYSHARDID"), "CLUSTER", "MYSHARDID")
