@@ -74,32 +74,59 @@ func TestSlotIsServedWhileThePrimariesOfItsMoveAreCut(t *testing.T) {
 	for word, isGiven := range map[string]bool{"PAUSED": false, "REQUEST-FAILOVER": false, "FAILOVER-GRANTED": true} {
 		t.Run(word, func(t *testing.T) {
 			t.Parallel()
-			// No other timeout may end the move, so that the test needs no tight limit of its own.
-			const patient = "cluster-manual-failover-timeout 3600000\nrepl-timeout 3600\n"
-			const lines = patient + "cluster-ping-interval 200\n" // Pings spread the new ports.
-			c := ha.StartStrictCluster(t, ha.Options{Lines: lines, User: "fleet", Password: "secret"}, 2)
-			source, target := c.Shards[0].Settle(t), c.Shards[1].Settle(t)
-			wantReply(t, source, "1", "INCR", lowKey)
-			cut := wordCut{dir: c.Shards[0].Dir, word: word}
-			cut.surround(t, source, target)
-			cut.surround(t, target, source)
-
-			noError(t, ha.BeginMove(source, target, lowSlot))
-			testenv.Eventually(t, testenv.Patience, "the cut", cut.isCut.Load)
-			owner, other := source, target
-			if isGiven {
-				owner, other = target, source
-			}
-			began := time.Now()
-			if v, err := ha.Ask(owner, 10*time.Second, "INCR", lowKey); v != int64(2) {
-				t.Fatalf("INCR on %s: %v, %v", owner.Name, v, err)
-			}
-			t.Logf("the writer has waited for %v", time.Since(began))
-			testenv.Eventually(t, testenv.Patience, "a redirection to the only owner", func() bool {
-				return strings.HasSuffix(replyOf(other, "GET", lowKey), owner.Addr)
-			})
+			cutMoveAt(t, word, isGiven, ha.StartStrictCluster(t, cutOptions, 2))
 		})
 	}
+}
+
+func TestOlderReplicaDoesNotHinderARelay(t *testing.T) {
+	t.Parallel()
+	release, err := filepath.Abs(releaseWithoutPairs(t))
+	noError(t, err)
+	o := cutOptions
+	o.Strict, o.Sharded, o.NoFront = true, true, true
+	c := &ha.StrictCluster{Shards: []*ha.Fleet{ha.Prepare(t, o)}}
+	noError(t, c.Extend(2))
+	old := c.Shards[0].Servers[2]
+	old.Program = filepath.Join(release, "valkey-server")
+	noError(t, c.Launch(t.Context()))
+	c.Settle(t)
+	cutMoveAt(t, "FAILOVER-GRANTED", true, c)
+	wantReply(t, old, "ERR", "CLUSTER", "SYNCSLOTS", "RELAY", "s"+strings.Repeat("0", 39), 0, 9)
+	wantReply(t, old, "master_link_status:up", "INFO", "replication")
+}
+
+// cutOptions have frequent pings, which spread the new ports.
+var cutOptions = ha.Options{Lines: "repl-timeout 3600\ncluster-ping-interval 200\n", User: "fleet", Password: "secret"}
+
+// cutMoveAt moves a slot from the first shard to the second, and loses word. The slot must then be served.
+func cutMoveAt(t *testing.T, word string, isGiven bool, c *ha.StrictCluster) {
+	t.Helper()
+	source, target := c.Shards[0].Settle(t), c.Shards[1].Settle(t)
+	wantReply(t, source, "1", "INCR", lowKey)
+	cut := wordCut{dir: c.Shards[0].Dir, word: word}
+	cut.surround(t, source, target)
+	cut.surround(t, target, source)
+
+	noError(t, ha.BeginMove(source, target, lowSlot))
+	testenv.Eventually(t, testenv.Patience, "the cut", func() bool {
+		if !cut.isCut.Load() {
+			_ = ha.BeginMove(source, target, lowSlot) // This is refused unless a stall has ended the last move early.
+		}
+		return cut.isCut.Load()
+	})
+	owner, other := source, target
+	if isGiven {
+		owner, other = target, source
+	}
+	began := time.Now()
+	if v, err := ha.Ask(owner, 10*time.Second, "INCR", lowKey); v != int64(2) {
+		t.Fatalf("INCR on %s: %v, %v", owner.Name, v, err)
+	}
+	t.Logf("the writer has waited for %v", time.Since(began))
+	testenv.Eventually(t, testenv.Patience, "a redirection to the only owner", func() bool {
+		return strings.HasSuffix(replyOf(other, "GET", lowKey), owner.Addr)
+	})
 }
 
 func TestReplicaRelaysOnlyWhatItsPrimarySays(t *testing.T) {

@@ -41,6 +41,9 @@ const grantLateMs = 1200
 // an Ack within ackPeriodMs and a tick.
 const targetSilentMs = ackPeriodMs + 2*TickMs
 
+// defaultPauseMs is Now.PauseMs in a strict cluster, with the default cluster-manual-failover-timeout.
+const defaultPauseMs = 2000
+
 // mayBeginInShard refuses a job on a server that could not record its outcome.
 func mayBeginInShard(s *Shard) error {
 	switch {
@@ -118,9 +121,10 @@ func (js *Jobs) trySourceDisks(j *Job) {
 }
 
 // holdsInVain reports whether j holds writers for a target that has gone silent. Only a strict cluster can call a move
-// off at that point without risk.
+// off at that point without risk. An operator who allows a longer pause wants moves to outlast a target's stalls.
 func (js *Jobs) holdsInVain(j *Job) bool {
-	return js.now.Shard != nil && j.State == FailoverPaused && js.now.Ms.MsSince(j.heardMs) >= targetSilentMs
+	return js.now.Shard != nil && js.now.PauseMs <= defaultPauseMs && j.State == FailoverPaused &&
+		js.now.Ms.MsSince(j.heardMs) >= targetSilentMs
 }
 
 // targetHeardInShard handles the SYNCSLOTS subcommand w on the migration's target, in a strict cluster. The first slot

@@ -109,18 +109,26 @@ func TestTargetAsksIfTheGrantIsLate(t *testing.T) {
 }
 
 func TestSourceHoldsWritersOnlyForATargetThatIsHeard(t *testing.T) {
-	for _, isHeard := range []bool{true, false} {
+	for name, c := range map[string]struct {
+		pauseMs         int64
+		isHeard, isKept bool
+	}{
+		"heard":                         {2000, true, true},
+		"silent":                        {2000, false, false},
+		"silent, with a raised timeout": {2001, false, true},
+	} {
 		m := beginStrictMove(t)
 		e := m.source
+		e.now.PauseMs = c.pauseMs
 		e.now.Ms = e.now.Ms.AddMs(1100)
 		e.rules.Tick(e.now)
-		if isHeard {
+		if c.isHeard {
 			m.step(e, slotjob.Heard{Word: slotjob.Ack})
 		}
 		e.now.Ms = e.now.Ms.AddMs(100)
 		e.rules.Tick(e.now)
-		if held, _ := e.rules.Held(); held.Has(0) != isHeard || e.job.Ended() == isHeard {
-			t.Errorf("with isHeard %t, the export is in %s and holds %d slots", isHeard, e.job.State, held.Len())
+		if held, _ := e.rules.Held(); held.Has(0) != c.isKept || e.job.Ended() == c.isKept {
+			t.Errorf("%s: the export is in %s and holds %d slots", name, e.job.State, held.Len())
 		}
 	}
 }
