@@ -56,8 +56,8 @@ type Options struct {
 	// HTTP serves health checks and metrics. It is nil if they are disabled.
 	HTTP *web.Server
 
-	// Standby, unless nil, is called once the sentinels have named a primary. No connection is accepted before it
-	// returns, and none at all if it reports false.
+	// Standby, unless nil, is called once the sentinels have named each primary. No connection is accepted before
+	// it returns, and none at all if it reports false.
 	Standby func() bool
 	// Orders delivers Retire and Drain. If it is nil, only the context stops the front port.
 	Orders <-chan Order

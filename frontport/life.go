@@ -27,6 +27,17 @@ const (
 	vacantEvery = 50 * time.Millisecond
 )
 
+// awaitPrimaries is awaitPrimary for all ports, since the process that this one replaces may serve a shard that the
+// sentinels have forgotten. The other ports have been started by the time that the first has its primary.
+func (s *service) awaitPrimaries() bool {
+	for i := 0; i < len(s.ports()); i++ {
+		if !s.ports()[i].awaitPrimary(s.ctx) {
+			return false
+		}
+	}
+	return true
+}
+
 // awaitPrimary waits until the sentinels have named a primary, or have shown that the port gets none. It returns false
 // if ctx ends first.
 func (f *port) awaitPrimary(ctx context.Context) bool {

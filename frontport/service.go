@@ -48,13 +48,12 @@ func Serve(ctx context.Context, o Options, listeners ...net.Listener) error {
 	if o.KeepSessions {
 		s.certificates.renew(&s.options)
 	}
-	first, err := s.startFirstPort()
-	if err != nil {
+	if err := s.startFirstPort(); err != nil {
 		return err
 	}
 	s.running.Go(primeCollector)
 	s.running.Go(func() { s.certificates.follow(ctx, &s.options) }) // The goroutine ends with ctx.
-	if o.Standby == nil || first.awaitPrimary(ctx) && o.Standby() {
+	if o.Standby == nil || s.awaitPrimaries() && o.Standby() {
 		s.live(listeners)
 	}
 	stop()
@@ -69,19 +68,19 @@ func Serve(ctx context.Context, o Options, listeners ...net.Listener) error {
 	return nil
 }
 
-func (s *service) startFirstPort() (first *port, err error) {
+func (s *service) startFirstPort() (err error) {
 	if s.options.Cluster == nil {
-		return s.startPort(0, s.number)
+		_, err = s.startPort(0, s.number)
+		return err
 	}
 	c := newCluster(s)
 	s.cluster = c
 	c.mu.Lock() // The port's follower may bring a list at once.
 	defer c.mu.Unlock()
-	if first, err = s.startPort(0, s.number); err == nil {
-		c.places[0].port = first
+	if c.places[0].port, err = s.startPort(0, s.number); err == nil {
 		s.running.Go(func() { c.run(s.ctx) }) // The goroutine ends with the context.
 	}
-	return first, err
+	return err
 }
 
 // ports returns the ports that have been started, the first first. Any goroutine may call it.
