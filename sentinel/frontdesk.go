@@ -141,6 +141,7 @@ func (f *frontDesks) refresh(d *frontDesk) {
 	d.shardPorts = s.shardPorts.of(d.name)
 	d.roster.IsCrowded = f.isCrowded || d.shardPorts != nil && len(d.shardPorts.Shards) > crowdedAboveShards
 	scene := frontports.Scene{Primary: dialable(d.primary), Servers: d.roster.Servers, Bypassing: f.bypassing(d.name)}
+	scene.NeedsCluster = d.shardPorts != nil && d.shardPorts.HasSeveralShards()
 	f.addMove(d, &scene)
 	d.roster.Stamp = f.stamp(d)
 	for _, m := range s.members {

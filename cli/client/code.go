@@ -10,6 +10,7 @@ type Code string
 const (
 	FewReplicas       Code = "few-replicas"
 	FrontBypassed     Code = "front-bypassed"
+	FrontOneShard     Code = "front-one-shard"
 	FrontPortTaken    Code = "front-port-taken"
 	MachineRisk       Code = "machine-risk"
 	MoveRehearsal     Code = "move-rehearsal"

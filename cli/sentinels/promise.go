@@ -149,6 +149,9 @@ func (v *survey) checkFrontPorts(p *promise) {
 	if client.FrontBypassed.In(warnings.String()) {
 		p.Missing = append(p.Missing, "servers that are new enough for --cluster")
 	}
+	if client.FrontOneShard.In(warnings.String()) {
+		p.Missing = append(p.Missing, "--cluster on every front port")
+	}
 	if client.FrontPortTaken.In(warnings.String()) {
 		p.Missing = append(p.Missing, "this shard's port on every front port")
 	}

@@ -67,6 +67,7 @@ func TestPromiseNamesWhatIsMissing(t *testing.T) {
 		{false, "once: a spare machine", func(v *survey) { v.primary["loss-obstacle"] = "[machine-risk]" }},
 		{false, "once: a spare sentinel", func(v *survey) { v.hasSpareSentinel = false }},
 		{false, "once: servers that are new", func(v *survey) { v.sentinels["b:2"][front] = "… [front-bypassed]" }},
+		{false, "once: --cluster on every", func(v *survey) { v.sentinels["b:2"][front] = "… [front-one-shard]" }},
 		{false, "once: this shard's port", func(v *survey) { v.sentinels["c:2"][front] = "… [front-port-taken]" }},
 		{true, "exactly once through", func(v *survey) { v.sentinels["a:2"][front] = "… [front-few-sentinels]" }},
 	} {

@@ -60,6 +60,20 @@ func (t *reshaping) awaitFrontPorts(ctx context.Context, p *plan, source, target
 	return nil
 }
 
+// notePlainFrontPorts names the front ports whose clients will be redirected to the servers' own addresses.
+func (t *reshaping) notePlainFrontPorts(p *plan, source *strictShard) {
+	var plain []string
+	for _, port := range frontPortsAt(t.dir.presentSentinels(), source.name) {
+		if port.KeepsSessions && !port.ServesCluster {
+			plain = append(plain, port.IP)
+		}
+	}
+	if len(plain) > 0 {
+		p.note("the front ports on %s lack --cluster, so their clients will get errors, or lose exactly once, for the keys "+
+			"that leave %s", strings.Join(slices.Compact(plain), ", "), source.name)
+	}
+}
+
 // frontPortsLosingFirstPort returns the front ports whose first port the leaving shard has.
 func (t *removal) frontPortsLosingFirstPort() ([]sentinels.FrontPort, error) {
 	all, staying := t.dir.presentSentinels(), t.staying()[0].name

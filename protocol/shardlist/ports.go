@@ -54,6 +54,12 @@ func (p *Ports) first() Named {
 	return Named{}
 }
 
+// HasSeveralShards reports whether more than one port has a shard.
+func (p *Ports) HasSeveralShards() bool {
+	first := p.first()
+	return slices.ContainsFunc(p.Shards, func(s Named) bool { return s != Named{} && s != first })
+}
+
 // IsVacant reports whether no shard has the port at a distance.
 func (p *Ports) IsVacant(distance int) bool {
 	return distance >= len(p.Shards) || p.Shards[distance] == Named{}

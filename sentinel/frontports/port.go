@@ -31,6 +31,8 @@ type Port struct {
 	task string
 	// bypassing is Scene.Bypassing if it serves a cluster.
 	bypassing []string
+	// lacksCluster is set if it keeps sessions without --cluster, although Scene.NeedsCluster is set.
+	lacksCluster bool
 }
 
 func strandedAt(a netip.AddrPort) Port { return Port{Address: a, Trouble: warning.FrontStranded} }
@@ -43,6 +45,8 @@ func (p *Port) judge(scene *Scene) *warning.Kind {
 		return warning.FrontNoPrimary
 	case len(p.bypassing) > 0:
 		return warning.FrontBypassed
+	case p.lacksCluster:
+		return warning.FrontOneShard
 	case len(p.LostSentinels) > 0 && p.hangsOnOneMachine(scene):
 		return warning.FrontFewSentinels
 	case len(common(scene.Destinations, p.LostServers)) > 0:
@@ -82,6 +86,9 @@ func (p *Port) Text() string {
 	}
 	if len(p.bypassing) > 0 {
 		text += ", and can be bypassed by servers that are too old for --cluster: " + list(p.bypassing)
+	}
+	if p.lacksCluster {
+		text += ", and lacks --cluster"
 	}
 	return text
 }
@@ -140,10 +147,12 @@ func Warnings(ports ...Port) string {
 	return warning.Join(all...)
 }
 
-// warnsOf reports whether p has that warning. A worse trouble does not hide FrontBypassed, from which tools learn that
-// commands can run twice.
+// warnsOf reports whether p has that warning. A worse trouble does not hide those from which tools learn that commands
+// can run twice.
 func (p *Port) warnsOf(kind *warning.Kind) bool {
-	return p.Trouble == kind || kind == warning.FrontBypassed && p.Trouble != nil && len(p.bypassing) > 0
+	allowsDoubles := kind == warning.FrontBypassed && len(p.bypassing) > 0 ||
+		kind == warning.FrontOneShard && p.lacksCluster
+	return p.Trouble == kind || p.Trouble != nil && allowsDoubles
 }
 
 // named returns the addresses that a warning of p names.
@@ -153,7 +162,7 @@ func (p *Port) named(kind *warning.Kind) []string {
 		return p.LostSentinels
 	case warning.FrontBypassed:
 		return p.bypassing
-	case warning.FrontPortTaken:
+	case warning.FrontPortTaken, warning.FrontOneShard:
 		return nil
 	}
 	return p.LostServers

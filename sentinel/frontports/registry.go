@@ -31,6 +31,9 @@ type Scene struct {
 	Servers, Sentinels []string
 	// Bypassing has the servers that, as the primary, send a cluster's clients past their front port.
 	Bypassing []string
+	// NeedsCluster is set if the primary is one of several shards, which a front port has served with --cluster. Without
+	// such a front port, the applications may have a plain one for each shard on purpose.
+	NeedsCluster bool
 	// Task is the next task of a move, and Destinations are those of Servers that it could make the primary.
 	Task         string
 	Destinations []string
@@ -114,6 +117,7 @@ func (r *Registry) port(e *entry) Port {
 	if p.Cluster != nil && p.Cluster.Version > 0 { // Until the fleet is a shard, its servers redirect no client.
 		p.bypassing = r.scene.Bypassing
 	}
+	p.lacksCluster = r.scene.NeedsCluster && p.Cluster == nil && p.KeepsSessions
 	p.ReachedAt = e.reachedAt(r.scene.Destinations)
 	if e.hasLasted {
 		p.Trouble = p.judge(&r.scene)

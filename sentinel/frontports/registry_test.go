@@ -96,6 +96,31 @@ func TestDestinationsAreReachedSinceTheOldestOfTheirProbes(t *testing.T) {
 	}
 }
 
+func TestPlainFrontPortIsNamedOnlyBesideAClustersFrontPort(t *testing.T) {
+	plain, serving := checkin.Report{KeepsSessions: true}, &checkin.Cluster{Version: 1}
+	for name, c := range map[string]struct {
+		report             checkin.Report
+		needsCluster, want bool
+	}{
+		"a plain front port":        {plain, true, true},
+		"none has served a cluster": {plain, false, false},
+		"it keeps no sessions":      {checkin.Report{}, true, false},
+		"a cluster's front port":    {checkin.Report{KeepsSessions: true, Cluster: serving}, true, false},
+		"it has lost the primary":   {checkin.Report{KeepsSessions: true, LostServers: []string{"a:1"}}, true, true},
+	} {
+		var r Registry
+		shard := scene
+		shard.NeedsCluster = c.needsCluster
+		for _, now := range []time.Duration{1, warnAfter + 1} {
+			r.Note(1, from.Addr(), c.report, now)
+			r.Review(shard, now)
+		}
+		if text := Warnings(r.Troubled(nil)...); strings.Contains(text, "[front-one-shard]") != c.want {
+			t.Errorf("%s: %q", name, text)
+		}
+	}
+}
+
 func TestOldServersAreNamedOnlyForAClustersFrontPort(t *testing.T) {
 	old := scene
 	old.Bypassing = []string{"b:1"}

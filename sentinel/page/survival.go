@@ -18,7 +18,7 @@ func (f *fleet) survival() answer {
 		loss = "the loss of a server"
 	}
 	astray := f.FrontPorts.with(warning.FrontStranded, warning.FrontFewSentinels, warning.FrontNoReplica,
-		warning.FrontBypassed)
+		warning.FrontBypassed, warning.FrontOneShard)
 	switch {
 	case f.isFailingOver():
 		return isUnknown.answer("", "Not known until the failover has ended.")

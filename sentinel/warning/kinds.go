@@ -369,11 +369,15 @@ var (
 	FrontBypassed = declare(warns, "front-bypassed", "the clients of the front port at <list> can be sent past it, "+
 		"so that their commands can run twice: servers that are or may become the primary are too old for --cluster "+
 		"(<servers>)", "upgrade those servers, and then restart the clients if one of them has been the primary")
+	FrontOneShard = declare(warns, "front-one-shard", "the front port at <list> lacks --cluster, so cluster clients are "+
+		"sent past it, and their commands can run twice", "add --cluster to its options, reload it, and restart its clients")
 )
 
 // OfFrontPorts lists the warnings about front ports, the worst first.
 func OfFrontPorts() []*Kind {
-	return []*Kind{FrontPortTaken, FrontNoPrimary, FrontBypassed, FrontStranded, FrontFewSentinels, FrontNoReplica}
+	return []*Kind{
+		FrontPortTaken, FrontNoPrimary, FrontBypassed, FrontOneShard, FrontStranded, FrontFewSentinels, FrontNoReplica,
+	}
 }
 
 // Kinds lists all declared problems, in the order above.
@@ -402,6 +406,6 @@ func Kinds() []*Kind {
 		AuthPassMissing, AuthPassWrong, SentinelPass, Denied, Renamed,
 		NoSuchHost, TLS, Refused, TimedOut, LinkError, MaxClients, ProtectedMode, HungUp, NoAnswer,
 		PrimaryauthWrong, ReplicationDenied, WrongServer,
-		FrontNoPrimary, FrontStranded, FrontFewSentinels, FrontNoReplica, FrontPortTaken, FrontBypassed,
+		FrontNoPrimary, FrontStranded, FrontFewSentinels, FrontNoReplica, FrontPortTaken, FrontBypassed, FrontOneShard,
 	}
 }

@@ -292,6 +292,34 @@ func TestOlderServersAreReportedForBypassingTheFrontPort(t *testing.T) {
 	loads.verifyReplies(t)
 }
 
+func TestFrontPortWithoutClusterIsReported(t *testing.T) {
+	t.Parallel()
+	g := startGrowing(t)
+	plain := newService(t, g.Fleet, strconv.Itoa(reservePorts(t)), "--keep-sessions")
+	plain.start()
+	g.addShard("two")
+	says(t, g.Sentinels[0], plain.addr+" lacks --cluster", "SENTINEL", "CKQUORUM", ha.Name)
+	g.prints("the front ports on 127.0.0.1 lack --cluster", "rebalance", "--dry-run")
+
+	plain.reload("", "--cluster")
+	testenv.Eventually(t, testenv.Patience, "the end of the warning", func() bool {
+		return !strings.Contains(replyOf(g.Sentinels[0], "SENTINEL", "CKQUORUM", ha.Name), "[front-one-shard]")
+	})
+}
+
+func TestReloadKeepsServingAForgottenShard(t *testing.T) {
+	t.Parallel()
+	c := ha.StartStrictCluster(t, ha.Options{}, 2)
+	s, forgotten := startClusterFront(t, c.Shards[0], reservePorts(t)), c.Shards[1]
+	s.leadsTo(c.Shards...)
+	id := replyOf(s.at(1), "CLUSTER", "MYID")
+	for _, n := range forgotten.Sentinels {
+		says(t, n, "OK", "SENTINEL", "REMOVE", forgotten.Name())
+	}
+	s.reload("has not learned the primary")
+	wantReply(t, s.at(1), id, "CLUSTER", "MYID")
+}
+
 func TestFrontPortStartsBesideAForgottenShard(t *testing.T) {
 	t.Parallel()
 	c := ha.StartStrictCluster(t, ha.Options{}, 2)
