@@ -1,6 +1,5 @@
 // Package tasks implements an operator's routine jobs on a fleet (a primary, its replicas and their sentinels). Each
-// task is one command of valkey-cli: backup, restore, configure, rotate-password and rolling. Clusters have restore and
-// rolling too.
+// task is one command of valkey-cli, such as backup, restore or rolling; docs/reference/tasks.md has them all.
 //
 // A task first inspects the fleet and makes a plan, without changing anything. The plan is printed, and its steps run
 // in order, each once the fleet is healthy. If clients cannot write after a step, the task gives up and cleans up
