@@ -38,13 +38,29 @@ func (f *Front) DropShardChannels(lost func(channel []byte) bool) {
 			continue
 		}
 		for _, c := range slices.Clone(t.subscribers.list) {
-			f.unsubscribe(c, Shard, t.name)
-			w := resp.Writer{Proto: c.W.Proto}
-			w.Push(3)
-			w.BulkString(words[Shard].unsubscribe)
-			w.BulkString(t.name)
-			w.Int(int64(c.Subs.Shards.Len()))
-			c.Push(w.Buf)
+			f.dropShardChannel(c, t.name)
 		}
 	}
+}
+
+// DropShardChannelsOf is DropShardChannels for one client.
+func (f *Front) DropShardChannelsOf(c *Client, lost func(channel []byte) bool) {
+	if c.Subs.Shards.Len() == 0 {
+		return
+	}
+	for _, name := range c.Subs.lists()[Shard] {
+		if lost([]byte(name)) {
+			f.dropShardChannel(c, name)
+		}
+	}
+}
+
+func (f *Front) dropShardChannel(c *Client, name string) {
+	f.unsubscribe(c, Shard, name)
+	w := resp.Writer{Proto: c.W.Proto}
+	w.Push(3)
+	w.BulkString(words[Shard].unsubscribe)
+	w.BulkString(name)
+	w.Int(int64(c.Subs.Shards.Len()))
+	c.Push(w.Buf)
 }

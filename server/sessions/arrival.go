@@ -9,6 +9,7 @@ import (
 	"valkey/frontend/session"
 	"valkey/frontend/shell"
 	"valkey/protocol/keep"
+	"valkey/server/cluster/routing"
 )
 
 // Concerns reports whether Take must see cl's next request: cl is a session from a front port, or this is its first
@@ -137,6 +138,7 @@ func (k *Keeper) resume(a *arrival, residue []byte) error {
 	if a.recovery == nil && cl.Subs.Count() > 0 {
 		e.Front.Replay(cl)
 	}
+	routing.DropMovedChannels(&e.Parts, cl)
 	return nil
 }
 

@@ -59,7 +59,7 @@ func (r *Router) routeStrict(c *engine.Call, n int, err error) engine.Verdict {
 		n, err = NoSlot, r.routeKeyless(c)
 	}
 	switch {
-	case err == nil:
+	case err == nil, rebuildsSession(c):
 		return engine.Proceed()
 	case c.Client.HasShardPorts() && r.server.States.Any(state.Replica): // The session is about to be handed over.
 		return engine.Pause()
