@@ -144,7 +144,8 @@ func (s *site) shardOf(server *ha.Node) int {
 }
 
 // chooseTags returns a hash tag of each shard. While one shard has all slots, it takes one from each third of them.
-func (s *site) chooseTags() ([]string, error) {
+// Each tag begins with prefix.
+func (s *site) chooseTags(prefix string) ([]string, error) {
 	owners, err := s.owners()
 	if err != nil {
 		return nil, err
@@ -162,7 +163,7 @@ func (s *site) chooseTags() ([]string, error) {
 		if share.Empty() {
 			return nil, fmt.Errorf("%s has no slots", ha.ShardName(shard))
 		}
-		tags = append(tags, share.Key("tag"))
+		tags = append(tags, share.Key(prefix))
 	}
 	return tags, nil
 }

@@ -21,6 +21,8 @@ const (
 	transactions   = "transaction"
 	scripts        = "script"
 	shardedChannel = "channel"
+	// otherChannel is in another slot of the same shard. valkey-go has both subscriptions on one connection.
+	otherChannel = "other-" + shardedChannel
 )
 
 const (
@@ -43,7 +45,7 @@ func shardClientNames() []string {
 	names := []string{clientOfAll(goRedisName, largeValues)}
 	for _, library := range libraryNames {
 		names = append(names, clientOfAll(library, pipelines))
-		for _, kind := range []string{plainCounter, transactions, scripts, workers, shardedChannel} {
+		for _, kind := range []string{plainCounter, transactions, scripts, workers, shardedChannel, otherChannel} {
 			for shard := range shardCount {
 				names = append(names, clientOfShard(library, kind, shard))
 			}
@@ -56,7 +58,10 @@ func shardClientNames() []string {
 func (s *site) startShardClients(ctx context.Context) (_ *traffic.Application, err error) {
 	a := traffic.NewApplication(ctx, slowPace)
 	a.ArrivalMax = arrivalMax
-	if s.tags, err = s.chooseTags(); err != nil {
+	if s.tags, err = s.chooseTags("tag"); err != nil {
+		return a, err
+	}
+	if s.otherTags, err = s.chooseTags("other"); err != nil {
 		return a, err
 	}
 	for _, m := range []*machine{s.application, s.producers} {
@@ -103,9 +108,11 @@ func (s *site) startClientsOf(ctx context.Context, a *traffic.Application, name 
 		if !canSubscribe || s.cell.place.movesSlots() { // A move ends the subscriptions of its slots.
 			continue
 		}
-		err := a.ShardedChannel(clientOfShard(name, shardedChannel, shard), producer.(traffic.ShardedPubSub), subscriber, tag)
-		if err != nil {
-			return err
+		for kind, tag := range map[string]string{shardedChannel: tag, otherChannel: s.otherTags[shard]} {
+			err := a.ShardedChannel(clientOfShard(name, kind, shard), producer.(traffic.ShardedPubSub), subscriber, tag)
+			if err != nil {
+				return err
+			}
 		}
 	}
 	return nil

@@ -43,10 +43,11 @@ type site struct {
 	desk *lab.Host
 	// names is empty unless the fleet goes by name.
 	names lab.NameServers
-	// view is the fleet, or the first shard of a cluster. cluster has all shards, and tags a hash tag for each.
+	// view is the fleet, or the first shard of a cluster. cluster has all shards.
 	view    ha.Fleet
 	cluster ha.StrictCluster
-	tags    []string
+	// tags and otherTags each have a hash tag of each shard.
+	tags, otherTags []string
 	// primaryAt is the index in fleet of the machine that had the primary before the latest strike.
 	primaryAt atomic.Int32
 	// struck has the machines of all strikes so far.
