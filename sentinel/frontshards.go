@@ -3,7 +3,9 @@ package sentinel
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
+	"time"
 
 	"valkey/frontend/command"
 	"valkey/frontend/session"
@@ -43,7 +45,20 @@ type shardPorts struct {
 	s *Sentinel
 	// proposing has the clusters for which a proposal is under way.
 	proposing map[string]bool
+	// demands has the clusters without a list, for which only front ports that know none have asked.
+	demands map[string]demand
 }
+
+const (
+	// newListAfter is how long front ports have to ask before a cluster gets a new list. The group may have lost its log,
+	// and a running front port needs a moment to give the former list back.
+	newListAfter = 3 * time.Second
+	// demandGapMax is the longest pause within a demand. A front port repeats its question several times a second.
+	demandGapMax = 2 * time.Second
+)
+
+// demand is a run of questions, between two monotonic times, which the group could have answered with a new list.
+type demand struct{ since, until time.Duration }
 
 func (p *shardPorts) lookUp(name string, known *shardlist.Ports) (*shardlist.Ports, error) {
 	if known != nil && known.Version > 0 && len(p.shardsOf(known.Cluster())) > 0 {
@@ -91,10 +106,22 @@ func (p *shardPorts) listOf(cluster string, known *shardlist.Ports, name string)
 	if list := p.s.ledger.Ports(cluster); list != nil {
 		return list, nil
 	}
-	if first := p.updated(cluster, known, name); first.Version > 0 {
+	first := p.updated(cluster, known, name)
+	if first.Version > 0 && (known.Version > 0 || p.hasWaited(cluster)) {
 		p.propose(cluster, first)
 	}
 	return nil, errPortsPending
+}
+
+// hasWaited notes a question for a new list, and reports whether newListAfter has passed.
+func (p *shardPorts) hasWaited(cluster string) bool {
+	now := p.s.now()
+	maps.DeleteFunc(p.demands, func(_ string, d demand) bool {
+		return now-d.until > demandGapMax || !p.s.standing.InContact
+	})
+	d := demand{since: cmp.Or(p.demands[cluster].since, now), until: now}
+	p.demands[cluster] = d
+	return now-d.since >= newListAfter
 }
 
 // review keeps the lists up to date with the shards. It is due on every tick.

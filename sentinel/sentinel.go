@@ -141,7 +141,7 @@ func New(o Options) (*Sentinel, error) {
 	}
 	s.logins = newLogins(s)
 	s.desks = newFrontDesks(s)
-	s.shardPorts = shardPorts{s: s, proposing: map[string]bool{}}
+	s.shardPorts = shardPorts{s: s, proposing: map[string]bool{}, demands: map[string]demand{}}
 	c := o.Config
 	var err error
 	if s.logs, err = shell.OpenLog(&c.Server, 'X'); err != nil {
