@@ -74,11 +74,13 @@ func (s *service) servingShards() []*port {
 }
 
 // readiness fails for /accepting if any shard does, and for /ready only if all do. A load balancer would otherwise
-// close the clients of all shards for the trouble of one.
+// close the clients of all shards for the trouble of one. A first port without a shard keeps new clients out.
 func (s *service) readiness(isForAccepting bool) web.Verdict {
 	ports := s.servingShards()
 	if len(ports) == 0 { // The port of the only shard has yet to be started.
 		ports = s.ports()
+	} else if first := s.ports()[0]; first.isVacant() && isForAccepting {
+		return web.Failed(fmt.Sprintf("port %d: the shard of the first port has been removed", first.number))
 	}
 	verdicts := make([]web.Verdict, len(ports))
 	var judging sync.WaitGroup

@@ -63,12 +63,17 @@ func frontPorts(c *call) error {
 	if !isWatched {
 		return errNoSuchPrimary
 	}
-	c.Reply.Array(len(all))
 	shards, agreed := c.s.monitor.ShardsWith(string(c.Argv[2])), c.s.shardPorts.of(string(c.Argv[2]))
 	isBypassed := map[string]bool{}
 	for _, shard := range shards {
 		isBypassed[shard.Name] = len(c.s.desks.bypassing(shard.Name)) > 0
 	}
+	for _, p := range c.s.desks.departed(string(c.Argv[2])) { // Only the tasks that move slots have a use for those.
+		if len(p.UnservedShards(shards, agreed, nil)) > 0 {
+			all = append(all, p)
+		}
+	}
+	c.Reply.Array(len(all))
 	for i := range all {
 		writeRecord(c.Reply, frontRecord(&all[i], all[i].UnservedShards(shards, agreed, isBypassed), c.s.now()))
 	}

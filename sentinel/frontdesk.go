@@ -79,6 +79,8 @@ func (f *frontDesks) enter(cl *session.Client, name string) *frontDesk {
 	if d == nil {
 		d = &frontDesk{name: name, guests: map[*session.Client]*waiter{}}
 		f.byName[name] = d
+	}
+	if len(d.guests) == 0 {
 		f.refresh(d)
 	}
 	if f.byGuest[cl] != d {
@@ -97,7 +99,11 @@ func (f *frontDesks) leave(cl *session.Client) {
 	delete(f.byGuest, cl)
 	delete(d.guests, cl)
 	delete(d.unheld, cl)
-	if len(d.guests) == 0 {
+	f.closeIfUnused(d)
+}
+
+func (f *frontDesks) closeIfUnused(d *frontDesk) {
+	if len(d.guests) == 0 && !d.registry.HasDeparted() {
 		delete(f.byName, d.name)
 	}
 }
@@ -113,6 +119,7 @@ func (f *frontDesks) beat(ticked time.Duration) {
 			f.s.shardPorts.of(d.name) != d.shardPorts
 		if ticked%d.roster.Hold() < quorum.TickEvery || hasChanged || d.isWithdrawing {
 			f.refresh(d)
+			f.closeIfUnused(d)
 		}
 	}
 }
@@ -141,7 +148,9 @@ func (f *frontDesks) refresh(d *frontDesk) {
 	d.shardPorts = s.shardPorts.of(d.name)
 	d.roster.IsCrowded = f.isCrowded || d.shardPorts != nil && len(d.shardPorts.Shards) > crowdedAboveShards
 	scene := frontports.Scene{Primary: dialable(d.primary), Servers: d.roster.Servers, Bypassing: f.bypassing(d.name)}
-	scene.NeedsCluster = d.shardPorts != nil && d.shardPorts.HasSeveralShards()
+	if list := d.shardPorts; list != nil {
+		scene.NeedsCluster, scene.IsFirstPortVacant = list.HasSeveralShards(), list.IsVacant(0)
+	}
 	f.addMove(d, &scene)
 	d.roster.Stamp = f.stamp(d)
 	for _, m := range s.members {
@@ -236,6 +245,11 @@ func (f *frontDesks) registry(name string) *frontports.Registry {
 func (f *frontDesks) ports(name string) (all []frontports.Port, isWatched bool) {
 	stranded, isWatched := f.s.monitor.Stranded(name)
 	return f.registry(name).All(stranded), isWatched
+}
+
+func (f *frontDesks) departed(name string) []frontports.Port {
+	stranded, _ := f.s.monitor.Stranded(name)
+	return f.registry(name).Departed(stranded)
 }
 
 func (f *frontDesks) warnings(name string) string {

@@ -214,7 +214,7 @@ func (t *reshaping) addMoves(ctx context.Context, p *plan, shares []share) error
 		}
 		if !slices.ContainsFunc(transfers[:i], func(earlier transfer) bool { return earlier.from == tr.from }) {
 			doubtAdopted(t.runner, p, source, "From the first move on")
-			t.notePlainFrontPorts(p, source)
+			t.noteFrontPorts(p, source)
 			if source.owned().Len() == slot.Count {
 				p.caution(preflight.Strays(source.primary, t.serversOf(source)))
 			}

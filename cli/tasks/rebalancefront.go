@@ -60,11 +60,15 @@ func (t *reshaping) awaitFrontPorts(ctx context.Context, p *plan, source, target
 	return nil
 }
 
-// notePlainFrontPorts names the front ports whose clients will be redirected to the servers' own addresses.
-func (t *reshaping) notePlainFrontPorts(p *plan, source *strictShard) {
+// noteFrontPorts names the front ports that checkFrontPorts does not wait for, although their clients may suffer.
+func (t *reshaping) noteFrontPorts(p *plan, source *strictShard) {
 	var plain []string
 	for _, port := range frontPortsAt(t.dir.presentSentinels(), source.name) {
-		if port.KeepsSessions && !port.ServesCluster {
+		switch {
+		case port.ID == "" && len(port.UnservedShards) == 0: // No front port has asked the sentinels for a cluster's ports.
+			p.note("the front port at %s reaches no sentinel, so its clients may get errors for the keys that leave %s",
+				port.Address(), source.name)
+		case port.KeepsSessions && !port.ServesCluster:
 			plain = append(plain, port.IP)
 		}
 	}
@@ -74,26 +78,18 @@ func (t *reshaping) notePlainFrontPorts(p *plan, source *strictShard) {
 	}
 }
 
-// frontPortsLosingFirstPort returns the front ports whose first port the leaving shard has.
-func (t *removal) frontPortsLosingFirstPort() ([]sentinels.FrontPort, error) {
-	all, staying := t.dir.presentSentinels(), t.staying()[0].name
-	ports := slices.DeleteFunc(frontPortsAt(all, staying), func(p sentinels.FrontPort) bool { return !p.ServesCluster })
-	if len(ports) == 0 { // The question below would make the sentinels keep a list.
-		return nil, nil
-	}
+// hasFirstPort reports whether the leaving shard has the first port of the front ports. It fails if the cluster has
+// never had a front port.
+func (t *removal) hasFirstPort() (bool, error) {
 	var failures []error
-	for _, s := range all {
-		list, err := shardPortsAt(s, staying)
-		switch {
-		case err != nil:
-			failures = append(failures, err)
-		case list.Shards[0].Name == t.leaving, list.Shards[0].ID == t.leaving:
-			return ports, nil
-		default:
-			return nil, nil
+	for _, s := range t.dir.presentSentinels() {
+		list, err := shardPortsAt(s, t.staying()[0].name)
+		if err == nil {
+			return list.Version > 0 && (list.Shards[0].Name == t.leaving || list.Shards[0].ID == t.leaving), nil
 		}
+		failures = append(failures, err)
 	}
-	return nil, fmt.Errorf("no sentinel reports which shard has the front ports' first port: %w",
+	return false, fmt.Errorf("no sentinel reports which shard has the front ports' first port: %w",
 		errors.Join(failures...))
 }
 
@@ -108,7 +104,14 @@ func shardPortsAt(sentinel *remote.Node, name string) (*shardlist.Ports, error) 
 // checkFirstPort fails if the removal would leave a front port's first port without a shard. New clients may know no
 // other.
 func (t *removal) checkFirstPort() error {
-	ports, err := t.frontPortsLosingFirstPort()
+	ports := slices.DeleteFunc(frontPortsAt(t.dir.presentSentinels(), t.staying()[0].name),
+		func(p sentinels.FrontPort) bool { return !p.ServesCluster })
+	if len(ports) == 0 {
+		return nil
+	}
+	if hasIt, err := t.hasFirstPort(); !hasIt {
+		return err
+	}
 	for _, p := range ports {
 		if !t.opts.skips(p.IP) {
 			return fmt.Errorf("%s has the first port of the front port on %s, which new clients need to start. Remove "+
@@ -116,12 +119,13 @@ func (t *removal) checkFirstPort() error {
 				"add --skip %[2]s", t.leaving, p.IP)
 		}
 	}
-	return err
+	return nil
 }
 
-// noteFirstPort is checkFirstPort for a dead shard, whose port serves nobody as it is.
+// noteFirstPort is for a removal that checkFirstPort does not stop: no front port reports at the moment, all are
+// skipped, or the shard is dead.
 func (t *removal) noteFirstPort(p *plan) {
-	if ports, _ := t.frontPortsLosingFirstPort(); len(ports) > 0 { // An error must not delay the repair.
+	if hasIt, _ := t.hasFirstPort(); hasIt { // An error must not delay a repair.
 		p.note("%s has the first port of the front ports. Clients that know no other port cannot start until you have "+
 			"run shard add, since the next new shard takes that port", t.leaving)
 	}

@@ -52,6 +52,7 @@ func planShardRemove(ctx context.Context, r *runner, args []string) (*plan, erro
 	if err := t.addMoves(ctx, p, t.shares()); err != nil {
 		return nil, err
 	}
+	t.noteFirstPort(p)
 	p.add(t.awaitEmptied, "wait until no other shard depends on %s", name)
 	p.result = func() string {
 		return fmt.Sprintf("%s is removed, and its servers can be stopped: %s. Now %s.", name,

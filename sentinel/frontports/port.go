@@ -33,6 +33,8 @@ type Port struct {
 	bypassing []string
 	// lacksCluster is set if it keeps sessions without --cluster, although Scene.NeedsCluster is set.
 	lacksCluster bool
+	// hasDeparted is set for those of Registry.Departed.
+	hasDeparted bool
 }
 
 func strandedAt(a netip.AddrPort) Port { return Port{Address: a, Trouble: warning.FrontStranded} }
@@ -53,6 +55,8 @@ func (p *Port) judge(scene *Scene) *warning.Kind {
 		return warning.MoveRehearsal
 	case len(p.LostServers) > 0:
 		return warning.FrontNoReplica
+	case p.Cluster != nil && scene.IsFirstPortVacant: // This can last, so it must not hide the others.
+		return warning.FrontFirstPort
 	}
 	return nil
 }
@@ -73,6 +77,9 @@ func shareHost(addresses []string) bool {
 func (p *Port) Text() string {
 	if p.Trouble == warning.FrontStranded {
 		return "reaches no sentinel"
+	}
+	if p.hasDeparted {
+		return "has just stopped reporting"
 	}
 	text := fmt.Sprintf("reaches %d of %d sentinels", p.Sentinels-len(p.LostSentinels), p.Sentinels)
 	if len(p.LostSentinels) > 0 {
@@ -162,7 +169,7 @@ func (p *Port) named(kind *warning.Kind) []string {
 		return p.LostSentinels
 	case warning.FrontBypassed:
 		return p.bypassing
-	case warning.FrontPortTaken, warning.FrontOneShard:
+	case warning.FrontPortTaken, warning.FrontOneShard, warning.FrontFirstPort:
 		return nil
 	}
 	return p.LostServers

@@ -34,6 +34,8 @@ type Scene struct {
 	// NeedsCluster is set if the primary is one of several shards, which a front port has served with --cluster. Without
 	// such a front port, the applications may have a plain one for each shard on purpose.
 	NeedsCluster bool
+	// IsFirstPortVacant is set if the shard that had the first port of the primary's cluster has been removed.
+	IsFirstPortVacant bool
 	// Task is the next task of a move, and Destinations are those of Servers that it could make the primary.
 	Task         string
 	Destinations []string
@@ -42,7 +44,9 @@ type Scene struct {
 // Registry has the last report from each connection. The zero value is ready. Times are monotonic and above zero.
 type Registry struct {
 	entries map[uint64]*entry
-	scene   Scene
+	// departed has the last reports of connections that have ended or fallen silent.
+	departed map[netip.AddrPort]*entry
+	scene    Scene
 	// troubled has the connections whose trouble had lasted at the last Review.
 	troubled []uint64
 	// retriedAt is the time of the last Retry, or 0.
@@ -89,11 +93,15 @@ func (r *Registry) IsWithdrawing(now time.Duration) bool {
 }
 
 // Forget drops the report of a connection.
-func (r *Registry) Forget(connection uint64) { delete(r.entries, connection) }
+func (r *Registry) Forget(connection uint64) {
+	r.depart(r.entries[connection])
+	delete(r.entries, connection)
+}
 
 // Review drops the silent front ports, and judges the others. It is due with each round of check-ins.
 func (r *Registry) Review(scene Scene, now time.Duration) {
 	r.scene, r.troubled = scene, nil
+	r.forgetDeparted(now)
 	for connection, e := range r.entries {
 		switch p := r.port(e); {
 		case now-e.heardAt > silenceMax:

@@ -22,6 +22,7 @@ const replicasRemedy = "start a replica, or lower min-replicas-to-write"
 func (f *fleet) service() answer {
 	cutOff := f.FrontPorts.with(warning.FrontNoPrimary)
 	closed := f.FrontPorts.with(warning.FrontPortTaken)
+	vacant := f.FrontPorts.with(warning.FrontFirstPort)
 	switch {
 	case f.Primary.Health != up:
 		return f.outage()
@@ -33,6 +34,9 @@ func (f *fleet) service() answer {
 		return isCutOff.answer(
 			"the applications at "+warning.List(closed, ", ", strings.Clone)+" are not served by this shard",
 			fmt.Sprintf("%d of %s cannot open this shard's port.", len(closed), f.FrontPorts.counted()))
+	case len(vacant) > 0:
+		return isCutOff.answer("applications that know only the first port cannot start",
+			"The shard of the front ports' first port has been removed.")
 	case f.isFailingOver():
 		return isFailingOver.answer(f.failover(), "Commands may wait or fail until the new primary serves.")
 	}

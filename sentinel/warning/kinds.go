@@ -371,12 +371,16 @@ var (
 		"(<servers>)", "upgrade those servers, and then restart the clients if one of them has been the primary")
 	FrontOneShard = declare(warns, "front-one-shard", "the front port at <list> lacks --cluster, so cluster clients are "+
 		"sent past it, and their commands can run twice", "add --cluster to its options, reload it, and restart its clients")
+	FrontFirstPort = declare(warns, "front-first-port", "no shard has the first port of the front port that also "+
+		"listens at <list>, so clients that know only the first port cannot start",
+		"run shard add, since the next new shard takes that port, or give the clients another port")
 )
 
 // OfFrontPorts lists the warnings about front ports, the worst first.
 func OfFrontPorts() []*Kind {
 	return []*Kind{
 		FrontPortTaken, FrontNoPrimary, FrontBypassed, FrontOneShard, FrontStranded, FrontFewSentinels, FrontNoReplica,
+		FrontFirstPort,
 	}
 }
 
@@ -407,5 +411,6 @@ func Kinds() []*Kind {
 		NoSuchHost, TLS, Refused, TimedOut, LinkError, MaxClients, ProtectedMode, HungUp, NoAnswer,
 		PrimaryauthWrong, ReplicationDenied, WrongServer,
 		FrontNoPrimary, FrontStranded, FrontFewSentinels, FrontNoReplica, FrontPortTaken, FrontBypassed, FrontOneShard,
+		FrontFirstPort,
 	}
 }

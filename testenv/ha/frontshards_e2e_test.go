@@ -247,12 +247,12 @@ func TestShardsKeepTheirPortsIfTheSentinelsLoseTheirLog(t *testing.T) {
 			noError(t, os.RemoveAll(path))
 		}
 	}
+	first := reservePorts(t) // This front port knows no list, and asks as early as the other.
+	options := []string{"--keep-sessions", "--cluster", "--name", "three"}
+	fresh := &clusterFront{service: newService(t, op.Fleet, strconv.Itoa(first), options...), first: first}
+	fresh.spawn()
 	noError(t, op.Start(op.Sentinels...))
-	testenv.Eventually(t, testenv.Patience, "the ports are agreed again", func() bool {
-		history := func(name string) string { return replyOf(op.Sentinels[0], "SENTINEL", "HISTORY", name) }
-		return strings.Contains(history(ha.Name)+history("three"), "front-ports")
-	})
-	fresh := startClusterFront(t, op.Fleet, reservePorts(t))
+	fresh.leadsTo(one)
 	says(t, fresh.at(2), replyOf(three.Settle(t), "CLUSTER", "MYSHARDID"), "CLUSTER", "MYSHARDID")
 	wantReply(t, fresh.at(1), "connection refused", "PING")
 }
@@ -305,6 +305,20 @@ func TestFrontPortWithoutClusterIsReported(t *testing.T) {
 	testenv.Eventually(t, testenv.Patience, "the end of the warning", func() bool {
 		return !strings.Contains(replyOf(g.Sentinels[0], "SENTINEL", "CKQUORUM", ha.Name), "[front-one-shard]")
 	})
+}
+
+func TestRebalanceWaitsForAFrontPortThatHasJustFallenSilent(t *testing.T) {
+	t.Parallel()
+	g := startGrowing(t)
+	for _, n := range g.Sentinels {
+		says(t, n, "front-ports", "SENTINEL", "HISTORY", ha.Name)
+		says(t, n, "cluster yes", "SENTINEL", "FRONT-PORTS", ha.Name)
+	}
+	noError(t, syscall.Kill(g.front.PID(), syscall.SIGSTOP))
+	defer syscall.Kill(g.front.PID(), syscall.SIGCONT) //nolint:errcheck // The test ends the process anyway.
+	g.addShard("two")
+	says(t, g.Sentinels[0], "has just stopped reporting", "SENTINEL", "FRONT-PORTS", ha.Name)
+	g.fails("does not serve two", "rebalance", "--dry-run", "--timeout", "1")
 }
 
 func TestReloadKeepsServingAForgottenShard(t *testing.T) {
