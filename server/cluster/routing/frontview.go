@@ -6,6 +6,7 @@ import (
 
 	"valkey/frontend/command"
 	"valkey/frontend/session"
+	"valkey/internal/slot"
 	"valkey/protocol/keep"
 	"valkey/protocol/mux"
 	"valkey/server/cluster/topology"
@@ -58,6 +59,25 @@ func (r *Router) refuseForPart(c *engine.Call) error {
 		return errPartOfCluster
 	}
 	return nil
+}
+
+// redirectPublish sends a PUBLISH on to the owner of its channel's slot, if the caller's front port has been told that
+// this shard is removed. The other shards have forgotten it, so the message would reach none of their subscribers. A
+// client that only publishes would also never learn of the removal.
+func (r *Router) redirectPublish(c *engine.Call) error {
+	if !c.Client.HasShardPorts() || !c.Cmd.Is("publish") {
+		return nil
+	}
+	f := r.frontOf(c.Client)
+	if len(f.ports) == 0 || f.ports[f.own] != 0 || !r.view.Myself.Shard().Slots.Empty() {
+		return nil
+	}
+	n := slot.Of(c.Argv[1])
+	owner := r.view.Owner(n)
+	if owner == nil {
+		return r.whyUnserved()
+	}
+	return f.redirection("MOVED", n, owner)
 }
 
 // isForAllShards is asked of commands without keys. SCRIPT LOAD is left out, since the other shards' clients need it,

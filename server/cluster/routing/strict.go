@@ -1,6 +1,7 @@
 package routing
 
 import (
+	"cmp"
 	"errors"
 
 	"valkey/frontend/command"
@@ -53,7 +54,7 @@ func (r *Router) routeStrict(c *engine.Call, n int, err error) engine.Verdict {
 	if n != NoSlot {
 		err = r.routeTo(n, c)
 	} else if err == nil {
-		err = r.refuseForPart(c)
+		err = cmp.Or(r.refuseForPart(c), r.redirectPublish(c))
 	}
 	if err == nil && (n == NoSlot || r.strict.Prepared != nil) {
 		n, err = NoSlot, r.routeKeyless(c)
