@@ -160,8 +160,8 @@ func (p *place) isDue() bool { return !p.isOpen && time.Since(p.triedAt) >= reop
 func (c *cluster) openPorts(list *shardlist.Ports) {
 	before := len(c.service.ports())
 	for distance, p := range c.places {
-		if list.IsVacant(distance) && p.port == nil { // A reload may have passed it on, and nobody would accept there.
-			c.drop(distance)
+		if list.IsVacant(distance) && distance > 0 {
+			c.closeIfUnused(p, distance)
 		}
 		if !p.isDue() || list.IsVacant(distance) {
 			continue
@@ -179,7 +179,17 @@ func (c *cluster) openPorts(list *shardlist.Ports) {
 	}
 }
 
-func (c *cluster) drop(distance int) {
+// closeIfUnused closes the port of a removed shard once it leads nowhere. Libraries back off from a port that refuses
+// them. A port that this process has never started may have come with a reload.
+func (c *cluster) closeIfUnused(p *place, distance int) {
+	if p.port != nil {
+		if !p.isOpen || !p.port.follower.route.Load().hangsUp {
+			return
+		}
+		closeAll(p.listeners)
+		p.listeners, p.isOpen = nil, false
+		p.port.stopAccepting()
+	}
 	for _, r := range c.options.Ranges {
 		r.Drop(c.number(distance))
 	}

@@ -307,6 +307,7 @@ func (f *port) reach(ctx context.Context, client net.Conn, connect func(r *route
 func (f *port) turnAway(client net.Conn, why error) {
 	defer client.Close()
 	if errors.Is(why, errHangsUp) {
+		<-time.After(hangUpPause)
 		return
 	}
 	_ = client.SetDeadline(time.Now().Add(core.LingerMax)) // This fails only if the client has gone.

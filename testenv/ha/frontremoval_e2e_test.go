@@ -70,20 +70,21 @@ func TestPortOfARemovedShardShowsNoOtherShard(t *testing.T) {
 	s.leadsTo(g.Fleet, two)
 	wantReply(t, s.at(0), "OK", "SET", lowKey, 1)
 	client, idle := talk{testenv.Connect(t, s.at(1).Addr), t}, dialPort(t, s.at(1))
-	client.play("PING => PONG")
+	client.play("PUBLISH channel before => 0")
 
 	// A request that is under way during the removal gets its reply.
 	primary := two.Settle(t)
 	noError(t, syscall.Kill(primary.PID, syscall.SIGSTOP))
-	client.play("PUBLISH channel once")
+	client.play("ECHO once")
 	for _, n := range g.Sentinels {
 		says(t, n, "OK", "SENTINEL", "REMOVE", "two")
 	}
 	s.awaitRemoval("two")
 	noError(t, syscall.Kill(primary.PID, syscall.SIGCONT))
-	client.play("=> 0")
+	client.play("=> once")
 
 	client.play("DBSIZE => 0")
+	says(t, s.at(1), fmt.Sprintf("MOVED %d %s", lowSlot.First, s.addr), "PUBLISH", lowKey, "for the other shards")
 	wantReply(t, s.at(1), fmt.Sprintf("MOVED %d %s", lowSlot.First, s.addr), "GET", lowKey)
 	s.awaitPage(fmt.Sprint("/ready/", s.first+1), "200 OK")
 
@@ -92,7 +93,7 @@ func TestPortOfARemovedShardShowsNoOtherShard(t *testing.T) {
 	s.awaitPage(fmt.Sprint("/ready/", s.first+1), "the shard of this port has been removed")
 	s.awaitPage("/accepting", "200 OK")
 	noError(t, two.Start(two.Servers...)) // The port must not reconnect to that address.
-	awaitSilentEnd(t, dialPort(t, s.at(1)))
+	says(t, s.at(1), "connection refused", "PING")
 }
 
 // replaceUnseen removes the shard of the second port, and starts empty servers at its addresses. It leaves the front
