@@ -307,6 +307,22 @@ func TestFrontPortWithoutClusterIsReported(t *testing.T) {
 	})
 }
 
+func TestBlockedWorkerWaitsForThePortOfItsSlotsNewShard(t *testing.T) {
+	t.Parallel()
+	g := startGrowing(t)
+	s, source := g.front, g.Fleet.Settle(t)
+	worker := talk{testenv.Connect(t, s.addr), t}
+	worker.play("BLPOP " + lowKey + " 0")
+	says(t, source, "blocked_clients:1", "INFO", "clients")
+
+	noError(t, syscall.Kill(s.PID(), syscall.SIGSTOP)) // The source is not to hear of the new port before the move.
+	target := g.addShard("two").Settle(t)
+	noError(t, ha.BeginMove(source, target, lowSlot))
+	noError(t, ha.AwaitMove(t.Context(), source, target, lowSlot))
+	noError(t, syscall.Kill(s.PID(), syscall.SIGCONT))
+	worker.play(fmt.Sprintf("=> MOVED %d %s", lowSlot.First, s.at(1).Addr))
+}
+
 func TestRebalanceWaitsForAFrontPortThatHasJustFallenSilent(t *testing.T) {
 	t.Parallel()
 	g := startGrowing(t)

@@ -112,32 +112,6 @@ func leavesScriptSlot(c *engine.Call, n int) bool {
 	return false
 }
 
-// routeBlocked returns the error with which cl, a client blocked on keys, must be unblocked in the current topology, or
-// nil.
-func (r *Router) routeBlocked(cl *session.Client) error {
-	v, n := r.view, cl.Route.Slot
-	if n == NoSlot { // The client blocked before the server had a slot map.
-		return errCrossSlot
-	}
-	if !r.server.RoutesBySlot(cl) {
-		return nil
-	}
-	cmd, _ := r.server.Cmds.Lookup(cl.Block.Argv)
-	reads := cl.ReadOnly && !cmd.Flags.Has(command.Write)
-	switch owner := v.Owner(n); {
-	case !v.OK:
-		return errClusterDown
-	case owner == v.Myself, reads && owner == v.Myself.Shard(), !v.Myself.Replica && v.Importing[n] != nil:
-		return nil
-	case owner == nil:
-		return r.whyUnserved()
-	case cl.HasShardPorts() && owner.ShardID == v.Myself.ShardID: // The session moves there, and keeps waiting.
-		return nil
-	default:
-		return r.redirection("MOVED", n, owner, cl)
-	}
-}
-
 // routeTo is route for a command whose keys are all in slot n.
 func (r *Router) routeTo(n int, c *engine.Call) error {
 	v, cl := r.view, c.Caller()

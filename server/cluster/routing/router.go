@@ -10,12 +10,14 @@ import (
 	"valkey/configs"
 	"valkey/frontend/command"
 	"valkey/frontend/session"
+	"valkey/internal/clock"
 	"valkey/internal/slot"
 	"valkey/server/cluster/topology"
 	"valkey/server/engine"
 	"valkey/server/engine/effects"
 	"valkey/server/engine/observe"
 	"valkey/server/engine/state"
+	"valkey/server/engine/waiting"
 )
 
 // Router routes the commands of one node. The engine lock guards it.
@@ -23,6 +25,10 @@ type Router struct {
 	server *engine.Parts
 	// on is the engine state that enables routing. The first SetTopology sets it.
 	on state.Set
+	// awaitsPorts is the engine state in which a blocked client cannot be redirected yet, as its front port has not told
+	// the port of its slot's new shard. portsLookMs is when those clients are next looked at.
+	awaitsPorts state.Set
+	portsLookMs clock.Instant
 	// view is the current topology, which is immutable. It is nil before the first SetTopology.
 	view *topology.View
 	// usage is indexed by slot. It is nil until something is counted under cluster-slot-stats-enabled.
@@ -40,7 +46,7 @@ type Router struct {
 
 // Attach adds a router to an engine, whose store must keep its keys by slots. Routing begins with SetTopology.
 func Attach(e *engine.Engine) *Router {
-	r := &Router{server: &e.Parts, on: e.States.New()}
+	r := &Router{server: &e.Parts, on: e.States.New(), awaitsPorts: e.States.New()}
 	engine.Register[*Router](e, r)
 	e.AcceptFromPrimary("cluster|setslot", "cluster|flushslot", "cluster|failover", "cluster|syncslots")
 	e.AddCheck(engine.Check{
@@ -50,6 +56,9 @@ func Attach(e *engine.Engine) *Router {
 	e.AddCheck(engine.Check{
 		Name: "paused slot", Stage: engine.StageDelay, When: state.Paused, Client: pausedSlot, Retry: pausedSlot,
 	})
+	e.AddStepper(engine.Stepper{When: r.awaitsPorts, Step: func(waiting.Run) (clock.Instant, bool) {
+		return r.lookForPorts(e.Now()), false
+	}})
 	e.Observers.Add(observe.Observer{
 		When: r.on, Finished: r.finished, Unblocked: r.unblocked, StatsReset: r.resetStats,
 	})
@@ -94,20 +103,6 @@ func (r *Router) SetTopology(v *topology.View) {
 	roleChanged := old.Myself.Replica != v.Myself.Replica
 	if moved || roleChanged || !v.OK || len(old.Importing) > 0 {
 		r.redirectBlocked()
-	}
-}
-
-// redirectBlocked unblocks, with an error, the clients that are blocked on keys that this node no longer serves.
-func (r *Router) redirectBlocked() {
-	if !r.server.Waiting.AnyKeys() {
-		return
-	}
-	for cl := range r.server.Front.Clients.All {
-		if b := cl.Block; b != nil && b.Kind == session.BlockKeys {
-			if err := r.routeBlocked(cl); err != nil {
-				r.server.Waiting.Unblock(cl, err)
-			}
-		}
 	}
 }
 
