@@ -21,6 +21,8 @@ type Table struct {
 	repliedAt time.Duration
 	// servedAt is when a primary was last taken to serve. No client has waited since before then.
 	servedAt time.Duration
+	// removedAt is when the scene last became that of a removed shard.
+	removedAt time.Duration
 }
 
 // Scene is what the sentinels have told the front port.
@@ -37,6 +39,7 @@ type Scene struct {
 	// LacksMajority says that most sentinels are out of reach. The front port and its primary may be cut off together.
 	LacksMajority bool
 	IsCrowded     bool
+	isRemoved     bool
 }
 
 // Probe is an order to try a server.
@@ -123,6 +126,10 @@ func (t *Table) Follow(scene Scene, now time.Duration) {
 	}
 	if scene.Primary != before.Primary {
 		t.passFailureOn(before.Primary, now)
+	}
+	if scene.isRemoved && !before.isRemoved {
+		t.removedAt = now
+		t.Doubt(0)
 	}
 	if scene.LacksMajority && !before.LacksMajority && scene.CanAsk {
 		t.Doubt(0)
@@ -244,7 +251,7 @@ func (t *Table) pauseAfter(address string, p *path) time.Duration {
 	isFailing := p.misses > 0 || address == t.scene.Primary && p.last.Result != Serving
 	pause := ProbeEvery
 	switch {
-	case p.last.IsNoted:
+	case p.last.IsNoted, t.scene.isRemoved && !isFailing:
 		return DoubtEvery
 	case isFailing && (p.last.Result != Distrusted || p.misses < lostAfterProbes): // A server logs failed handshakes.
 		pause = DoubtEvery
