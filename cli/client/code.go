@@ -10,8 +10,12 @@ type Code string
 const (
 	FewReplicas       Code = "few-replicas"
 	FrontBypassed     Code = "front-bypassed"
+	FrontFewSentinels Code = "front-few-sentinels"
+	FrontNoPrimary    Code = "front-no-primary"
+	FrontNoReplica    Code = "front-no-replica"
 	FrontOneShard     Code = "front-one-shard"
 	FrontPortTaken    Code = "front-port-taken"
+	FrontStranded     Code = "front-stranded"
 	MachineRisk       Code = "machine-risk"
 	MoveRehearsal     Code = "move-rehearsal"
 	NoNewLinks        Code = "no-new-links"

@@ -155,6 +155,11 @@ func (v *survey) checkFrontPorts(p *promise) {
 	if client.FrontPortTaken.In(warnings.String()) {
 		p.Missing = append(p.Missing, "this shard's port on every front port")
 	}
+	astray := []client.Code{client.FrontNoPrimary, client.FrontNoReplica, client.FrontStranded, client.FrontFewSentinels}
+	isWarned := func(c client.Code) bool { return c.In(warnings.String()) }
+	if v.primary["shard-id"] != "" && slices.ContainsFunc(astray, isWarned) {
+		p.Missing = append(p.Missing, "a way from every front port to the servers and sentinels")
+	}
 }
 
 // longCommand is a command that has held all clients of its server for longer than the recovery time.

@@ -69,6 +69,9 @@ func TestPromiseNamesWhatIsMissing(t *testing.T) {
 		{false, "once: servers that are new", func(v *survey) { v.sentinels["b:2"][front] = "… [front-bypassed]" }},
 		{false, "once: --cluster on every", func(v *survey) { v.sentinels["b:2"][front] = "… [front-one-shard]" }},
 		{false, "once: this shard's port", func(v *survey) { v.sentinels["c:2"][front] = "… [front-port-taken]" }},
+		{false, "once: a way from every front port", func(v *survey) {
+			v.primary["shard-id"], v.sentinels["a:2"][front] = "s1", "… [front-no-replica]"
+		}},
 		{true, "exactly once through", func(v *survey) { v.sentinels["a:2"][front] = "… [front-few-sentinels]" }},
 	} {
 		v := wholeFleet()

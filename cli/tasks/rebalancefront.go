@@ -57,6 +57,12 @@ func (t *reshaping) awaitFrontPorts(ctx context.Context, p *plan, source, target
 		p.note("the clients of the front ports on %s will get errors, or lose exactly once, for the keys that move to "+
 			"%s, which --skip accepts", strings.Join(slices.Compact(skipped), ", "), target.name)
 	}
+	for _, port := range frontPortsAt(t.dir.presentSentinels(), target.name) {
+		if port.ServesCluster && len(port.Unreached) > 0 {
+			p.note("the front port at %s cannot reach %s, so it may not follow a failover of %s", port.Address(),
+				strings.Join(port.Unreached, ", "), target.name)
+		}
+	}
 	return nil
 }
 
