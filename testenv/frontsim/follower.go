@@ -140,6 +140,8 @@ func (r *servicePort) hear(s *source) {
 	s.version = 0
 	if r.isLeader() {
 		s.list = s.sentinel.layout.list
+	}
+	if r.isLeader() && s.asked == r.targetAt(s) { // Otherwise the exchange goes on, and a fault can still cut it short.
 		r.standing.hearLayout(s.sentinel)
 	}
 	switch v := s.sentinel.viewOf(s.asked.Name); {

@@ -113,7 +113,10 @@ func newStanding(r *servicePort) standing {
 		}
 	}
 	s.shard = s.fleet.layout().behind(r.distance)
-	s.mayHangUp = s.shard.isRemoved
+	s.mayHangUp = s.shard == nil || s.shard.isRemoved
+	if s.shard == nil { // The list in force is still that of the former fleet, which had more ports.
+		s.shard = r.first().standing.shard
+	}
 	s.disturb()
 	return s
 }
@@ -193,6 +196,7 @@ func (s *standing) update() {
 	} else if s.told != nil && s.told.shard == shard && s.fleet.layout().behind(r.distance) == shard {
 		s.mayHangUp = false
 	}
+	s.mayHangUp = s.mayHangUp || s.isVacantInNewFleet()
 	isImpaired = isImpaired || s.mayHangUp
 	s.outages.set(!shard.primary.Up || !m.talksTo(shard.primary.machine), now)
 	s.wayless.set(!hasWay, now)
@@ -209,6 +213,15 @@ func (s *standing) follow(f *fleet) {
 	s.told, s.toldEpoch = nil, 0
 	s.news = nil
 	s.disturb()
+}
+
+// isVacantInNewFleet reports whether the first port has followed its options to a fleet that has no shard for this one.
+func (s *standing) isVacantInNewFleet() bool {
+	if s.of.distance == 0 {
+		return false
+	}
+	followed := s.of.first().standing.fleet
+	return followed != s.fleet && followed.layout().isVacant(s.of.distance)
 }
 
 func (s *standing) followShard(isInformed bool) {
