@@ -96,6 +96,27 @@ func TestPortOfARemovedShardShowsNoOtherShard(t *testing.T) {
 	says(t, s.at(1), "connection refused", "PING")
 }
 
+// The owner that a removed shard knows of may have been removed too. Here its port is taken, which looks the same.
+func TestRemovedShardRedirectsToAnotherIfTheOwnerHasNoPort(t *testing.T) {
+	t.Parallel()
+	g := startGrowing(t)
+	s := g.front
+	squatter, err := net.Listen("tcp", s.at(2).Addr)
+	noError(t, err)
+	defer squatter.Close()
+	two := g.addShard("two")
+	s.leadsTo(g.Fleet, two)
+	source, target := g.Fleet.Settle(t), g.addShard("three").Settle(t)
+	noError(t, ha.BeginMove(source, target, lowSlot))
+	noError(t, ha.AwaitMove(t.Context(), source, target, lowSlot))
+	says(t, s.at(1), "SLOTDOWN The front port", "GET", lowKey)
+
+	for _, n := range g.Sentinels {
+		says(t, n, "OK", "SENTINEL", "REMOVE", "two")
+	}
+	says(t, s.at(1), fmt.Sprintf("MOVED %d %s", lowSlot.First, s.addr), "GET", lowKey)
+}
+
 // replaceUnseen removes the shard of the second port, and starts empty servers at its addresses. It leaves the front
 // port stopped, so that no probe sees the restart.
 func (g *growing) replaceUnseen() *ha.Fleet {

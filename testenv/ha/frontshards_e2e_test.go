@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -197,9 +198,13 @@ func TestShardWithoutAPortIsNeverNamed(t *testing.T) {
 	}
 	for _, whole := range [][]any{
 		{"FLUSHALL"}, {"SCAN", 0}, {"KEYS", "*"}, {"DBSIZE"}, {"FUNCTION", "FLUSH"}, {"SCRIPT", "FLUSH"},
-		{"ACL", "DELUSER", "former"}, {"CONFIG", "SET", "hz", 10},
+		{"ACL", "DELUSER", "former"}, {"CONFIG", "SET", "hz", 10}, {"SYNC"},
 	} {
 		wantReply(t, s.at(0), "SLOTDOWN", whole...)
+	}
+	dump := exec.Command(testenv.Ours.Tool(t, "valkey-cli"), "-p", strconv.Itoa(first), "--rdb", t.TempDir()+"/dump.rdb")
+	if out, err := dump.CombinedOutput(); err == nil || !strings.Contains(string(out), "SLOTDOWN") {
+		t.Errorf("a dump of what seems to be the whole cluster ends with %v:\n%s", err, out)
 	}
 	noError(t, squatter.Close())
 	says(t, s.at(0), fmt.Sprintf("front.example %d ", first+1), "CLUSTER", "SLOTS")

@@ -2,6 +2,7 @@ package routing
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"valkey/frontend/command"
@@ -20,6 +21,8 @@ type front struct {
 	ports mux.ShardPorts
 	// own is the ID of this node's shard.
 	own string
+	// isRemoved is set if the front port no longer lists that shard.
+	isRemoved bool
 }
 
 // frontOf needs a client for which HasShardPorts is true.
@@ -28,6 +31,7 @@ func (r *Router) frontOf(cl *session.Client) front {
 	if l, ok := cl.Link.(interface{ ShardPorts() mux.ShardPorts }); ok {
 		f.ports = l.ShardPorts()
 	}
+	f.isRemoved = len(f.ports) > 0 && f.ports[f.own] == 0 && r.view.Myself.Shard().Slots.Empty()
 	return f
 }
 
@@ -41,15 +45,18 @@ func (f front) portOf(shard string) int {
 
 func (f front) redirection(word string, slot int, to *topology.Node) error {
 	port := f.portOf(to.ShardID)
+	if port == 0 && f.isRemoved { // This node's view may be outdated, and any listed shard knows better.
+		port = int(slices.Min(slices.Collect(maps.Values(f.ports))))
+	}
 	if port == 0 {
 		return errNoShardPort
 	}
 	return errRedirection(word, slot, f.Host, port)
 }
 
-// refuseForPart refuses a command that is meant for all shards, such as FLUSHALL or ACL DELUSER, while the caller's
-// front port lacks the port of a shard with slots. A library sends it to each node that it is shown, and would take the
-// replies for those of the whole cluster.
+// refuseForPart refuses a command that is meant for all shards, such as FLUSHALL or a backup's SYNC, while the
+// caller's front port lacks the port of a shard with slots. A library sends it to each node that it is shown, and
+// would take the replies for those of the whole cluster.
 func (r *Router) refuseForPart(c *engine.Call) error {
 	if !c.Client.HasShardPorts() || c.Queueing() || !isForAllShards(c) {
 		return nil
@@ -69,7 +76,7 @@ func (r *Router) redirectPublish(c *engine.Call) error {
 		return nil
 	}
 	f := r.frontOf(c.Client)
-	if len(f.ports) == 0 || f.ports[f.own] != 0 || !r.view.Myself.Shard().Slots.Empty() {
+	if !f.isRemoved {
 		return nil
 	}
 	n := slot.Of(c.Argv[1])
@@ -87,6 +94,8 @@ func isForAllShards(c *engine.Call) bool {
 		switch cmd.FullName {
 		case "acl|setuser", "acl|deluser", "acl|setrole", "acl|delrole", "acl|save", "acl|load", "config|set",
 			"config|rewrite", "script|flush":
+			return true
+		case "replconf", "sync", "psync": // After REPLCONF the connection would no longer be a kept session.
 			return true
 		}
 		if cmd.Flags.Has(command.Write) || cmd.Categories&command.CategoryKeyspace != 0 {
