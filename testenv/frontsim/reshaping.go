@@ -24,11 +24,12 @@ func (w *world) reshape() {
 			return
 		}
 		w.reshape()
-		if w.Chance(3) { // The faults alone would too rarely have a sentinel miss a change.
+		f := pick(w, w.ports).process.first().standing.fleet
+		// The faults alone would too rarely have a sentinel miss a change, above all one of the first port.
+		if w.Chance(3) || f.layout().isVacant(0) {
 			lagSentinel(w)(w.Between(0, 2*placeMax))
 			w.review()
 		}
-		f := pick(w, w.ports).process.first().standing.fleet
 		switch watched := f.watched(); {
 		case f.isTornDown || len(f.shards) == lifetimeShardsMax:
 			return
@@ -43,6 +44,9 @@ func (w *world) reshape() {
 
 func (f *fleet) addShard() {
 	s := f.newShard(f.drawName())
+	if f.layout().isVacant(0) { // The port's former shard then has the higher epoch, as an older one usually does.
+		s.epoch = 0
+	}
 	for _, m := range f.hosts {
 		s.install(m)
 	}
