@@ -320,7 +320,7 @@ func TestBlockedWorkerWaitsForThePortOfItsSlotsNewShard(t *testing.T) {
 	worker.play("BLPOP " + lowKey + " 0")
 	says(t, source, "blocked_clients:1", "INFO", "clients")
 
-	noError(t, syscall.Kill(s.PID(), syscall.SIGSTOP)) // The source is not to hear of the new port before the move.
+	noError(t, syscall.Kill(s.PID(), syscall.SIGSTOP)) // Stopped, it cannot send the source the new port.
 	target := g.addShard("two").Settle(t)
 	noError(t, ha.BeginMove(source, target, lowSlot))
 	noError(t, ha.AwaitMove(t.Context(), source, target, lowSlot))
