@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"net"
+	"strings"
 	"time"
 
 	"github.com/valkey-io/valkey-go"
@@ -55,7 +56,17 @@ func (v valkeyGo) Pipeline(ctx context.Context, keys []string) (values []int64, 
 	return values, nil
 }
 
+// Transaction follows the manual's advice for a fault of this library: if only EXEC gets MOVED, it sends the new owner
+// that command alone. The counters still show if the first attempt has had an effect.
 func (v valkeyGo) Transaction(ctx context.Context, keys []string) ([]int64, error) {
+	values, err := v.tryTransaction(ctx, keys)
+	if err != nil && strings.Contains(err.Error(), "EXEC without MULTI") {
+		return v.tryTransaction(ctx, keys)
+	}
+	return values, err
+}
+
+func (v valkeyGo) tryTransaction(ctx context.Context, keys []string) ([]int64, error) {
 	commands := valkey.Commands{v.client.B().Multi().Build()}
 	commands = append(commands, v.increments(keys)...)
 	commands = append(commands, v.client.B().Exec().Build())
