@@ -150,6 +150,7 @@ func (f *frontDesks) refresh(d *frontDesk) {
 	scene := frontports.Scene{Primary: dialable(d.primary), Servers: d.roster.Servers, Bypassing: f.bypassing(d.name)}
 	if list := d.shardPorts; list != nil {
 		scene.NeedsCluster, scene.IsFirstPortVacant = list.HasSeveralShards(), list.IsVacant(0)
+		scene.Bypassing = append(scene.Bypassing, f.otherBypassingPrimaries(d.name, list)...)
 	}
 	f.addMove(d, &scene)
 	d.roster.Stamp = f.stamp(d)
@@ -232,6 +233,21 @@ func (f *frontDesks) bypassing(name string) (all []string) {
 		all = append(all, dialable(a))
 	}
 	slices.Sort(all)
+	return all
+}
+
+// otherBypassingPrimaries returns those of the cluster's other shards. A client that asks one of them for the slots
+// then connects directly to every shard.
+func (f *frontDesks) otherBypassingPrimaries(name string, list *shardlist.Ports) (all []string) {
+	for distance, shard := range list.Shards {
+		if list.IsVacant(distance) || shard.Name == name {
+			continue
+		}
+		servers, _ := f.s.monitor.Bypassing(shard.Name)
+		if primary, _ := f.s.monitor.Address(shard.Name); slices.Contains(servers, primary) {
+			all = append(all, dialable(primary))
+		}
+	}
 	return all
 }
 

@@ -290,11 +290,29 @@ func TestOlderServersAreReportedForBypassingTheFrontPort(t *testing.T) {
 	c := ha.StartStrictCluster(t, ha.Options{Servers: release}, 2)
 	s := startClusterFront(t, c.Shards[0], reservePorts(t))
 	says(t, c.Shards[0].Sentinels[0], "[front-bypassed]", "SENTINEL", "CKQUORUM", ha.Name)
+	says(t, c.Shards[0].Sentinels[0], c.Shards[1].Settle(t).Addr, "SENTINEL", "CKQUORUM", ha.Name)
 	op := &operator{Fleet: c.Shards[0], t: t, cli: testenv.Ours.Tool(t, "valkey-cli")}
 	op.fails("too old for --cluster", "shard", "remove", c.Shards[1].Name(), "--timeout", "3")
 	loads := s.startLoads()
 	loads.awaitRound(t)
 	loads.verifyReplies(t)
+}
+
+func TestLibrariesAreShownNoShardWithoutSlots(t *testing.T) {
+	t.Parallel()
+	g := startGrowing(t)
+	s := g.front
+	s.leadsTo(g.Fleet, g.addShard("two"))
+	empty := replyOf(s.at(1), "CLUSTER", "MYID")
+	for _, port := range []*ha.Node{s.at(0), s.at(1)} {
+		says(t, port, empty, "CLUSTER", "NODES")
+		says(t, port, replyOf(s.at(0), "CLUSTER", "MYID"), "CLUSTER", "SHARDS")
+		if shards := replyOf(port, "CLUSTER", "SHARDS"); strings.Contains(shards, empty) {
+			t.Errorf("%s shows the empty shard: %s", port.Addr, shards)
+		}
+	}
+	g.succeeds("rebalance", "--yes")
+	says(t, s.at(0), empty, "CLUSTER", "SHARDS")
 }
 
 func TestFrontPortWithoutClusterIsReported(t *testing.T) {

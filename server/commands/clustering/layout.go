@@ -157,6 +157,11 @@ func (l layout) server(n *topology.Node) {
 func listShards(c *engine.Call) error {
 	l := layoutFor(c)
 	nodes := slices.Clone(l.view.Nodes)
+	// A library keeps each listed node, and may ask it for the slots. A shard without slots may be about to be removed, or
+	// be of a release that would send the client past its front port.
+	if c.Caller().HasShardPorts() && len(l.view.Runs) > 0 {
+		nodes = slices.DeleteFunc(nodes, func(n *topology.Node) bool { return n.Slots.Empty() })
+	}
 	slices.SortStableFunc(nodes, func(a, b *topology.Node) int { return cmp.Compare(a.ShardID, b.ShardID) })
 	all, count := l.Later(), 0
 	for ; len(nodes) > 0; count++ {
