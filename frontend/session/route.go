@@ -48,7 +48,7 @@ func (f *Front) DropShardChannelsOf(c *Client, lost func(channel []byte) bool) {
 	if c.Subs.Shards.Len() == 0 {
 		return
 	}
-	for _, name := range c.Subs.lists()[Shard] {
+	for _, name := range slices.Clone(c.Subs.lists()[Shard]) { // Unsubscribing rearranges the list.
 		if lost([]byte(name)) {
 			f.dropShardChannel(c, name)
 		}

@@ -57,13 +57,16 @@ func TestSessionArrivesWhateverItsSlots(t *testing.T) {
 }
 
 // A crash can take the sunsubscribe of a move with it, so that the session arrives with a channel of another shard.
-func TestArrivingSessionIsToldOfAChannelThatHasMoved(t *testing.T) {
+func TestArrivingSessionIsToldOfEachChannelThatHasMoved(t *testing.T) {
 	t.Parallel()
 	c := ha.StartStrictCluster(t, ha.Options{Shipped: true, NoFront: true}, 2)
 	s := startClusterFront(t, c.Shards[0], reservePorts(t))
 	s.leadsTo(c.Shards...)
 	subscriber := talk{testenv.Connect(t, s.at(0).Addr), t}
-	subscriber.play("SSUBSCRIBE "+lowKey+" => ssubscribe", "SSUBSCRIBE "+otherLowKey+" => ssubscribe")
+	moved := []string{lowKey, "{" + lowKey + "}2", "{" + lowKey + "}3", "{" + lowKey + "}4"}
+	for _, channel := range append([]string{otherLowKey}, moved...) {
+		subscriber.play("SSUBSCRIBE " + channel + " => ssubscribe")
+	}
 	source, target := c.Shards[0].Settle(t), c.Shards[1].Settle(t)
 
 	noError(t, syscall.Kill(s.PID(), syscall.SIGSTOP))
@@ -80,7 +83,10 @@ func TestArrivingSessionIsToldOfAChannelThatHasMoved(t *testing.T) {
 	for range messages {
 		subscriber.play("=> [smessage " + lowKey + " x")
 	}
-	subscriber.play("=> [sunsubscribe " + lowKey + " 1]")
+	for i, channel := range moved {
+		subscriber.play(fmt.Sprintf("=> [sunsubscribe %s %d]", channel, len(moved)-i))
+	}
+	wantReply(t, s.at(0), "["+otherLowKey+"]", "PUBSUB", "SHARDCHANNELS")
 	wantReply(t, s.at(0), "1", "SPUBLISH", otherLowKey, "once")
 	subscriber.play("=> [smessage " + otherLowKey + " once]")
 }
