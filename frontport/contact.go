@@ -15,7 +15,7 @@ func (f *follower) publishContact() {
 	c, fleet := new(f.tracker.Contact(f.port.now())), f.tracker.Fleet()
 	scene := f.scene(c, &fleet)
 	if f.isRemoved {
-		scene = scene.OfRemovedShard()
+		scene = scene.OfRemovedShard(f.tracker.WasDown(scene.Primary))
 	}
 	f.port.prober.follow(scene)
 	if before := f.contact.Swap(c); c.IsStranded && !before.IsStranded {

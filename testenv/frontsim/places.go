@@ -77,6 +77,9 @@ func (w *world) judgeVacant(r *servicePort, removed *shard) {
 	if removed == nil || !removed.isStopped || min(s.wayless.heldFor(w.Now), s.stalled.freeFor(w.Now)) < w.hangUpMax() {
 		return
 	}
+	if s.wayless.heldFor(w.Now) >= w.Now-s.removalNewsAt && w.Now-s.removalNewsAt < removedWait+w.hangUpMax() {
+		return // The port cannot know that those servers have stopped, and their replies may be outstanding.
+	}
 	w.count(hungUp)
 	for _, c := range s.clients {
 		if w.Now-c.far.openedAt > time.Second && !c.far.isClosed {
@@ -84,6 +87,9 @@ func (w *world) judgeVacant(r *servicePort, removed *shard) {
 		}
 	}
 }
+
+// removedWait is how long the manual lets a port wait for a removed shard that it has not reached since the removal.
+const removedWait = time.Minute
 
 // hangUpMax is how long a port may take to give a removed shard up. A routine probe has to fail first.
 func (w *world) hangUpMax() time.Duration { return recoveryMax + w.shape.wait() + noticeMax }

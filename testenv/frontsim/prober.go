@@ -23,7 +23,7 @@ func (r *servicePort) followScene() {
 		LacksMajority: 2*contact.Reached <= contact.Known,
 	}
 	if r.isRemoved {
-		scene = scene.OfRemovedShard()
+		scene = scene.OfRemovedShard(r.tracker.WasDown(scene.Primary))
 	}
 	r.paths.Follow(scene, r.w.Now)
 	if r.metrics[core.SilentLinks] > 0 {

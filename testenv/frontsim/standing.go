@@ -17,7 +17,9 @@ type standing struct {
 	shard *shard
 	// replacedAt is when that last took the place of another shard of the fleet, or 0.
 	replacedAt time.Duration
-	// mayHangUp is set from the port's first trouble after the removal of its shard, until it is told of a new one.
+	// removalNewsAt is when the port could first have learned that shard has been removed, or 0.
+	removalNewsAt time.Duration
+	// mayHangUp is set from the port's first trouble since then, until it is told of a new shard.
 	mayHangUp bool
 	// option is the fleet that the options have led to ever since the start, or nil.
 	option *fleet
@@ -192,9 +194,9 @@ func (s *standing) update() {
 	hasWay := hasPath && shard.primary.hasLease()
 	isImpaired := !r.Alive() || !hasPath || p.isRefused()
 	if shard.isRemoved {
-		s.mayHangUp = s.mayHangUp || s.told != shard.primary || s.calmFor() < recoveryMax
+		s.followRemoval(isInformed, isImpaired || !hasWay)
 	} else if s.told != nil && s.told.shard == shard && s.fleet.layout().behind(r.distance) == shard {
-		s.mayHangUp = false
+		s.mayHangUp, s.removalNewsAt = false, 0
 	}
 	s.mayHangUp = s.mayHangUp || s.isVacantInNewFleet()
 	isImpaired = isImpaired || s.mayHangUp
@@ -206,6 +208,17 @@ func (s *standing) update() {
 	s.stalled.set(!r.Alive(), now)
 	s.refused.set(p.isRefused(), now)
 	s.orphaned.set(!isInformed, now)
+}
+
+// followRemoval is due while the port's shard is a removed one. An outage that has ended by the time the port can know
+// of that is no reason to hang up.
+func (s *standing) followRemoval(isInformed, isInTrouble bool) {
+	now := s.of.w.Now
+	if isInformed && s.removalNewsAt == 0 {
+		s.removalNewsAt = now
+	}
+	hasHadTrouble := s.removalNewsAt != 0 && (isInTrouble || s.calmFor() < now-s.removalNewsAt)
+	s.mayHangUp = s.mayHangUp || s.told != s.shard.primary || s.shard.isGone() || hasHadTrouble
 }
 
 func (s *standing) follow(f *fleet) {

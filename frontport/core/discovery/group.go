@@ -16,6 +16,8 @@ type group struct {
 	fleet checkin.Fleet
 	// primary came with fleet, whose Servers lack it while it is down.
 	primary string
+	// down is the last primary that its roster has lacked, until a roster has it again.
+	down string
 	// former is the group that some members have left for this one, as by FORCE-NEW-GROUP. It may yet prevail.
 	former string
 
@@ -111,6 +113,11 @@ func (g *group) update(member *source, sources []*source) {
 func (g *group) adopt(s *source) {
 	servers := g.fleet.Servers
 	g.fleet, g.primary = s.roster.Fleet, s.view.primary
+	if !slices.Contains(g.fleet.Servers, g.primary) {
+		g.down = g.primary
+	} else if slices.Contains(g.fleet.Servers, g.down) {
+		g.down = ""
+	}
 	if len(g.fleet.Servers) == 0 { // While all are down, the last ones still identify the fleet.
 		g.fleet.Servers = servers
 	}

@@ -141,6 +141,9 @@ func (t *Tracker) Troubles() string {
 // Fleet returns the last current roster of the group that the tracker follows, or one whose Group is "".
 func (t *Tracker) Fleet() checkin.Fleet { return t.group.fleet }
 
+// WasDown reports whether a primary did not answer the sentinels when they last told of it.
+func (t *Tracker) WasDown(primary string) bool { return primary == t.group.down }
+
 // Memory returns what to keep for the next start: the fleet, or nil if the seeds say the same. While isKnown is false,
 // what was kept earlier should stay.
 func (t *Tracker) Memory() (fleet *checkin.Fleet, isKnown bool) {

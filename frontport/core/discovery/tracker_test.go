@@ -509,3 +509,28 @@ func TestOnlyTheWantedShardCounts(t *testing.T) {
 		t.Errorf("the primary is %q, although an answer about the wanted shard is at hand", w.Primary())
 	}
 }
+
+func TestPrimaryWasDownUntilARosterHasItAgain(t *testing.T) {
+	w := newWorld(t, "123")
+	tell := func(primary string, epoch uint64, answering ...string) {
+		w.run("g", "123", primary, epoch)
+		for at, a := range w.running {
+			a.Roster.Servers = answering
+			w.running[at] = a
+		}
+		w.follows(primary)
+	}
+	tell("a", 1, "a", "b")
+	if w.WasDown("a") {
+		t.Error("a primary that answers counts as down")
+	}
+	tell("a", 1)
+	tell("other", 2, "other")
+	if !w.WasDown("a") || w.WasDown("other") {
+		t.Error("the loss of all servers is forgotten at the next answer about another primary")
+	}
+	tell("a", 3, "a")
+	if w.WasDown("a") {
+		t.Error("a primary that is back counts as down")
+	}
+}

@@ -12,6 +12,9 @@ const (
 	ProbeMax = 1500 * time.Millisecond
 	// LateAnswerMax is how much longer a probe of the primary listens after it has counted as Silent.
 	LateAnswerMax = 30 * time.Second
+	// removedPrimaryWait is how long a primary that was running when its shard was removed may stay out of reach. The
+	// manual has operators leave such servers running for that long.
+	removedPrimaryWait = time.Minute
 	// isolationNotice is how long sentinels are silent before they count as out of reach. Only then is a primary probed
 	// that is cut off together with its front port, and its clients have waited meanwhile.
 	isolationNotice = 2 * time.Second

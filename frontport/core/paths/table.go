@@ -21,8 +21,9 @@ type Table struct {
 	repliedAt time.Duration
 	// servedAt is when a primary was last taken to serve. No client has waited since before then.
 	servedAt time.Duration
-	// removedAt is when the scene last became that of a removed shard.
-	removedAt time.Duration
+	// removedAt is when the scene last became that of a removed shard. Before awaitedUntil, that shard's primary is not
+	// given up for a silence that began earlier.
+	removedAt, awaitedUntil time.Duration
 }
 
 // Scene is what the sentinels have told the front port.
@@ -39,7 +40,8 @@ type Scene struct {
 	// LacksMajority says that most sentinels are out of reach. The front port and its primary may be cut off together.
 	LacksMajority bool
 	IsCrowded     bool
-	isRemoved     bool
+
+	isRemoved, wasDown bool
 }
 
 // Probe is an order to try a server.
@@ -87,7 +89,9 @@ type path struct {
 	isProbing      bool
 	wasStranded    bool
 
-	last Outcome
+	// last is the outcome of the probe that began at triedAt.
+	last    Outcome
+	triedAt time.Duration
 	// failingSince is when the first in a row of probes began that found the primary not Serving.
 	failingSince time.Duration
 	// misses counts the probes in a row that have not reached the server.
@@ -128,8 +132,7 @@ func (t *Table) Follow(scene Scene, now time.Duration) {
 		t.passFailureOn(before.Primary, now)
 	}
 	if scene.isRemoved && !before.isRemoved {
-		t.removedAt = now
-		t.Doubt(0)
+		t.noteRemoval(now)
 	}
 	if scene.LacksMajority && !before.LacksMajority && scene.CanAsk {
 		t.Doubt(0)
@@ -206,7 +209,7 @@ func (t *Table) Record(address string, o Outcome, now time.Duration) (isLost boo
 	}
 	wasRefusing := p.last.Result == Refusing // A full server has still served the clients that it has.
 	p.isProbing = false
-	p.last = o
+	p.last, p.triedAt = o, p.beganAt
 	p.reachedAt = 0
 	if o.Result <= Unavailable {
 		p.reachedAt = p.beganAt
