@@ -3,6 +3,7 @@ package frontsim
 import (
 	"cmp"
 	"maps"
+	"slices"
 
 	"valkey/protocol/shardlist"
 )
@@ -26,9 +27,16 @@ func (r *servicePort) reviewShards() {
 		return
 	}
 	r.w.Logf("%v takes version %d of the list", r.service, r.shards.List().Version)
+	if r.standing.hasChosen { // Another fleet's list may leave this port vacant, so that no route shows the change.
+		r.w.judgeChoice(r, r.w.ownerOf(r.shards.List()))
+	}
 	r.fleet = r.tracker.Fleet()
 	r.openPorts()
 	r.followShard()
+}
+
+func (w *world) ownerOf(list *shardlist.Ports) *fleet {
+	return w.fleets[slices.IndexFunc(w.fleets, func(f *fleet) bool { return f.shards[0].Cluster() == list.Cluster() })]
 }
 
 func (r *servicePort) followShard() {

@@ -24,7 +24,9 @@ func (w *world) judgeChoice(r *servicePort, f *fleet) {
 	if f != s.fleet {
 		s.follow(f)
 	}
-	s.update()
+	for _, each := range r.port.process.ports { // The first port's choice can leave the others without a shard.
+		each.standing.update()
+	}
 }
 
 // judgeSwitch allows what the reference does: other sentinels at --sentinels take the place of a group that is gone. A
