@@ -418,3 +418,21 @@ func TestFrontPortStartsBesideAForgottenShard(t *testing.T) {
 	wantReply(t, s.at(0), "no sentinel in reach watches the shard "+forgotten.Name(), "PING")
 	wantReply(t, running.at(0), wanted[0], "CLUSTER", "MYID")
 }
+
+// The table of slots names only the front port that is asked, so a client that got it would never try another.
+func TestCutOffPrimaryShowsAFrontPortsClientsNoSlotsAfterTheirWait(t *testing.T) {
+	t.Parallel()
+	f := ha.StartStrictCluster(t, ha.Options{Shipped: true, NoFront: true}, 1).Shards[0]
+	hasty := startClusterFront(t, f, reservePorts(t), "--wait-milliseconds", "2000")
+	patient := startClusterFront(t, f, reservePorts(t), "--wait-milliseconds", "600000")
+	hasty.leadsTo(f)
+	patient.leadsTo(f)
+	primary := f.Settle(t)
+	others := slices.DeleteFunc(slices.Concat(f.Sentinels, f.Servers), func(n *ha.Node) bool { return n == primary })
+	noError(t, f.Kill(syscall.SIGKILL, others...))
+
+	says(t, primary, "may have been replaced", "CLUSTER", "SLOTS")
+	says(t, hasty.at(0), "may have been replaced", "CLUSTER", "SLOTS")
+	wantReply(t, hasty.at(0), "may have been replaced", "CLUSTER", "SHARDS")
+	wantReply(t, patient.at(0), strconv.Itoa(patient.first), "CLUSTER", "SLOTS")
+}

@@ -119,7 +119,7 @@ func (r *Router) routeTo(n int, c *engine.Call) error {
 	case r.strict == nil:
 	case r.servesAsFleet(c):
 		return nil
-	case r.unsettled(n) && !(r.strict.Overdue.Has(n) && r.strict.Fenced()):
+	case r.unsettled(n) && !(r.strict.Overdue.Has(n) && r.strict.FencedFor(0)):
 		// A fenced primary gets strict mode's own error for an overdue slot.
 		return r.strict.whyUnsettled(n)
 	}

@@ -24,8 +24,8 @@ type Strict struct {
 
 	// Misleads reports whether a client of this replica may have connected to reach the primary.
 	Misleads func(*session.Client) bool
-	// Fenced reports whether this primary refuses commands, and so may have been replaced.
-	Fenced func() bool
+	// FencedFor reports whether this primary has refused commands for at least ms, and so may have been replaced.
+	FencedFor func(ms int64) bool
 }
 
 // SetStrict switches the router to the rules of a strict cluster, or updates their inputs, and rechecks waiting
@@ -160,13 +160,20 @@ func (r *Router) vouchForView(cl *session.Client) error {
 		return errNoAddresses
 	case lacksAddresses && r.strict.Overdue.Empty():
 		return errUnsettled
-	case r.view.Myself.Slots.Empty() || r.server.States.Any(state.Loading):
+	case r.server.States.Any(state.Loading):
 		return nil
-	case cl.HasShardPorts(): // Its port leads to whichever node serves the shard.
+	case cl.HasShardPorts():
+		// Its port leads to the next primary, unless the front port is cut off together with this one. The view names only
+		// that front port, so it would keep the client from trying another.
+		if r.strict.FencedFor(cl.Kept.WaitMs) {
+			return errMayBeReplaced
+		}
+		return nil
+	case r.view.Myself.Slots.Empty():
 		return nil
 	case r.server.States.Any(state.Replica):
 		return errUnsettled
-	case r.strict.Fenced():
+	case r.strict.FencedFor(0):
 		return errMayBeReplaced
 	}
 	return nil

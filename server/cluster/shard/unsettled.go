@@ -79,7 +79,7 @@ func (s *Shard) undecided() *slot.Set {
 func (s *Shard) route() {
 	b := barrier.Of(&s.Engine.Parts)
 	r := routing.Strict{
-		Overdue: &s.unsettled.overdue, Comparing: s.seen.comparing, Misleads: b.Misleads, Fenced: b.Refuses,
+		Overdue: &s.unsettled.overdue, Comparing: s.seen.comparing, Misleads: b.Misleads, FencedFor: b.RefusesFor,
 	}
 	if !s.unsettled.all.Empty() {
 		r.Unsettled = &s.unsettled.all

@@ -50,6 +50,8 @@ type Barrier struct {
 	throttle throttle
 	// readOnlyMs is when access.ReadOnly was last set.
 	readOnlyMs clock.Instant
+	// refusingMs is when access.Refusal last ceased to be nil.
+	refusingMs clock.Instant
 
 	dirty dirtyKeys
 	// committed is the offset up to which every member of the in-sync set has the stream.
@@ -186,6 +188,11 @@ func (b *Barrier) refuseBlocked() {
 // failover (see package sessions) wait rather than fail.
 func (b *Barrier) Refuses() bool { return b.on() && b.access.Refusal != nil }
 
+// RefusesFor reports whether the primary has been refusing commands on data for at least ms.
+func (b *Barrier) RefusesFor(ms int64) bool {
+	return b.Refuses() && b.server.Front.Now().MsSince(b.refusingMs) >= ms
+}
+
 // Reconsider extends the primary's refusal of commands to the sessions that were allowed to wait because they could
 // survive a failover, and no longer can.
 func (b *Barrier) Reconsider() {
@@ -196,6 +203,9 @@ func (b *Barrier) Reconsider() {
 func (b *Barrier) allow(a Access) {
 	if a.ReadOnly && !b.access.ReadOnly {
 		b.readOnlyMs = b.server.Front.Now()
+	}
+	if a.Refusal != nil && b.access.Refusal == nil {
+		b.refusingMs = b.server.Front.Now()
 	}
 	b.access = a
 	b.server.States.Set(state.StreamBlocked, !a.HasSet)
