@@ -28,8 +28,8 @@ func (t *Table) noteRemoval(now time.Duration) {
 // IsPrimaryGone reports whether the primary of a removed shard, which no sentinel would replace, is to be given up.
 // Only probes since the news of the removal count, as that news may have come with the end of an outage.
 //
-// A primary that has been silent or out of reach ever since is waited for, since it may still owe the replies to writes.
-// Later it owes only redirections, for which clients had better ask another shard.
+// A primary that has been silent or out of reach ever since is waited for, since it may still owe the replies to
+// writes. Later it owes only redirections, for which clients had better ask another shard.
 func (t *Table) IsPrimaryGone(wait, now time.Duration) bool {
 	last, since := t.Failure()
 	isQuiet := last.Result == Silent || last.Result == Unreachable
