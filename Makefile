@@ -318,13 +318,11 @@ partition-demo: build ## cut a primary off with its clients: async mode loses wr
 CROSSED = -seed $(SEED) -part '$(PART)' -only '$(ONLY)' -bin '$(or $(FOLDER),bin)' -from '$(FROM)' -valkey '$(VALKEY)' $(if $(LOGS),-dir '$(LOGS)/$@')
 MOVES = go run ./testenv/crossings/moves -part '$(PART)' -bin '$(or $(FOLDER),bin)' -old '$(VALKEY)' $(if $(LOGS),-dir '$(LOGS)/$@')
 
-.PHONY: breakages comparison crossings crossings-short last-release move-breakages
+.PHONY: breakages crossings crossings-short last-release move-breakages
 last-release: ## build the last release from the history into bin/last-release, for FROM=
 	.ci/last-release bin/last-release
 crossings: $(if $(FOLDER),,build) ## every pair of mode, feature, state, event and manner on real processes (SEED=1 ONLY=strict,crash FOLDER=<programs> FROM=<last release>); needs root
 	@go run ./testenv/crossings $(CROSSED) $(ARGS)
-comparison: $(if $(FOLDER),,build) ## the same trials on ours, VALKEY=<folder> and FROM=<last release>; fails where ours is clearly worse; needs root
-	@go run ./testenv/crossings -compare $(CROSSED) $(ARGS)
 breakages: $(if $(FOLDER),,build) ## break a fleet, ask its checks, kill the primary or a machine, and compare (TRIALS=200 SEED=1 ONLY=tls BREAK=link-cut LOSE=machine-1 ROUND=7); needs root
 	@go run ./testenv/crossings $(CROSSED) -breakages $(or $(TRIALS),200) -break '$(BREAK)' -lose '$(LOSE)' \
 		-round $(or $(ROUND),0) -parallel $(FLEETS_AT_ONCE) $(ARGS)
@@ -336,10 +334,14 @@ crossings-short: $(if $(FOLDER),,build) ## the fixed list of crossings that CI r
 		$(if $(LOGS),-dir '$(LOGS)/crossings') $(ARGS)
 
 FAULTED = go run ./testenv/faults -bin '$(or $(FOLDER),bin)' $(if $(LOGS),-dir '$(LOGS)/$@')
+COMPARED = go run ./testenv/crossings -compare $(CROSSED) $(if $(LOGS),-dir '$(LOGS)/comparison')
 
-.PHONY: faults faults-short
+.PHONY: faults comparison faults-short
 faults: $(if $(FOLDER),,build) ## the shipped fleet under every single fault, beside VALKEY=<folder> and FROM=<last release> (ONLY=disk-full); needs root
-	@$(FAULTED) -only '$(ONLY)' -part '$(PART)' -valkey '$(VALKEY)' -from '$(FROM)' $(ARGS)
+	@failed=0; $(FAULTED) -only '$(ONLY)' -part '$(PART)' -valkey '$(VALKEY)' -from '$(FROM)' $(ARGS) || failed=1; \
+	$(if $(ONLY)$(ARGS),,$(if $(VALKEY)$(FROM),$(COMPARED) || failed=1;)) exit $$failed
+comparison: $(if $(FOLDER),,build) ## only the last part of that: crossings on ours, VALKEY and FROM; fails where ours is clearly worse; needs root
+	@$(COMPARED) $(ARGS)
 faults-short: $(if $(FOLDER),,build) ## the cells of that table that CI runs; needs root
 	@$(FAULTED) -only 'killed,frozen,disk-full/primary/3s cut/replica/3s power-cut/leader/3s killed/all/3s thrice-killed/primary isolated/replica/6s frozen/shards-primary/3s' -parallel 3 $(ARGS)
 

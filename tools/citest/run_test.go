@@ -31,9 +31,9 @@ func TestFailureStopsOnlyWhatNeedsIt(t *testing.T) {
 	c.run(1, "BROKEN=test .ci/run").has("test +FAILED", "crossings +passed")
 	c.run(1, "BROKEN=lint TIERS=lint .ci/run").has("lint +FAILED")
 	c.run(1, "BROKEN=last-release .ci/run full").
-		has("comparison +BLOCKED by last-release", "dist +passed").lacks("made comparison")
-	c.run(0, "TIERS=comparison,fuzz .ci/run full").
-		has("made build", "made last-release", "made comparison", "!!! SKIPPED every tier but").lacks("made lint")
+		has("all-faults +BLOCKED by last-release", "dist +passed").lacks("made faults FOLDER")
+	c.run(0, "TIERS=all-faults,fuzz .ci/run full").
+		has("made build", "made last-release", "made faults FOLDER", "!!! SKIPPED every tier but").lacks("made lint")
 	c.run(0, "cat .logs/lint.log .logs/fuzz.log.earlier").has("made lint", "made fuzz")
 }
 
@@ -67,7 +67,7 @@ func TestEveryTierIsATarget(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	out := newClone(t).run(0, ".ci/run full").has("made comparison", "made breakages")
+	out := newClone(t).run(0, ".ci/run full").has("made faults FOLDER", "made breakages")
 	for _, made := range regexp.MustCompile(`(?m)^made (\S+)`).FindAllStringSubmatch(out.text, -1) {
 		if !strings.Contains(string(makefile), "\n"+made[1]+":") {
 			t.Errorf("the Makefile has no target %s", made[1])
