@@ -46,7 +46,7 @@ func (s *site) checkStatus(ctx context.Context) error { return s.task(ctx, "stat
 
 // task runs a task of valkey-cli at the desk.
 func (s *site) task(ctx context.Context, words ...string) error {
-	args := slices.Concat(s.application.front.Wrapper, // The wrapper gives it the name servers.
+	args := slices.Concat(s.deskWrapper,
 		[]string{s.subject.program("cli"), "--sentinel", strings.Join(s.view.SentinelAddrs(), ",")}, words)
 	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
 	cmd.Env = append(os.Environ(), "VALKEYCLI_AUTH="+password)

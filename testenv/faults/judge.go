@@ -169,6 +169,8 @@ func (j judge) promised(c cell, o traffic.Outcome) allowance {
 		return j.promisedWithShards(c, o)
 	case o.Client == sentinelAware: // Its library repeats commands without telling.
 		return allowance{doubled: unlimited, errors: unlimited, pause: unlimited}
+	case c.fault.name == slowCall:
+		return allowance{pause: c.length + j.recoveryTime}
 	case c.isOnlyAPause() && o.Client == expiries:
 		return allowance{pause: j.recoveryTime + expiryLag}
 	case c.isOnlyAPause():

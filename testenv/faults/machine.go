@@ -7,7 +7,7 @@ import (
 )
 
 // machine has a disk, a sentinel and a server, which a tie-breaker lacks. A cluster of stock has no sentinels. Or else
-// the machine runs applications, with a front port unless the fleet is stock.
+// the machine runs applications, with a front port if the subject has those.
 type machine struct {
 	*lab.Host
 	disk                    *lab.Disk

@@ -41,6 +41,7 @@ type options struct {
 	parallel          int
 	list, resume      bool
 	full, archive     bool
+	alike             bool
 }
 
 func main() {
@@ -57,6 +58,7 @@ func main() {
 	flag.BoolVar(&o.resume, "resume", false, "take the results of -bin from the cache too, if it has not changed")
 	flag.BoolVar(&o.full, "full", false, "fill maxmemory first, which takes 1.5 GB for each fleet")
 	flag.BoolVar(&o.archive, "archive", false, "archive our fleets, and restore random seconds of each trial")
+	flag.BoolVar(&o.alike, "alike", false, "also show ours without front ports, and stock with timeouts as short as ours")
 	logging.Disable()
 	debug.SetGCPercent(400)
 	os.Exit(lab.Main("faults", func(ctx context.Context) error { return run(ctx, o) }))
@@ -112,7 +114,10 @@ func run(ctx context.Context, o options) error {
 func newExaminer(ctx context.Context, o options, python string) (examiner, error) {
 	files, err1 := shipped.Current()
 	known, err2 := parseKnown(knownText)
-	e := examiner{judge: judge{files.RecoveryTime, files.Wait}, known: known, references: map[string]source{}}
+	e := examiner{
+		judge: judge{files.RecoveryTime, files.Wait}, known: known,
+		references: map[string]source{}, alike: map[string]source{},
+	}
 	if err := errors.Join(err1, err2); err != nil {
 		return e, err
 	}
@@ -123,7 +128,12 @@ func newExaminer(ctx context.Context, o options, python string) (examiner, error
 	}{
 		{ours, o.bin, "FOLDER", ownSites}, {threeCopies, o.bin, "FOLDER", ownSites},
 		{stock, o.valkey, "VALKEY", stockSites}, {lastRelease, o.from, "FROM", ownSites},
+		{direct, o.bin, "FOLDER", ownSites}, {quickStock, o.valkey, "VALKEY", stockSites},
 	} {
+		isAlike := given.name == direct || given.name == quickStock
+		if isAlike && !o.alike {
+			continue
+		}
 		if given.folder == "" && given.name != ours {
 			fmt.Fprintf(os.Stdout, "!!! SKIPPED the faults' column %q: name its programs with %s=<folder>\n",
 				given.name, given.variable)
@@ -142,9 +152,12 @@ func newExaminer(ctx context.Context, o options, python string) (examiner, error
 		if err != nil {
 			return e, err
 		}
-		if given.name == ours {
+		switch {
+		case given.name == ours:
 			e.own = results.trial
-		} else {
+		case isAlike:
+			e.alike[given.name] = results.trial
+		default:
 			e.references[given.name] = results.trial
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"valkey/testenv/traffic"
 )
 
-var subjectNames = []string{ours, stock, lastRelease, threeCopies}
+var subjectNames = []string{ours, stock, lastRelease, threeCopies, direct, quickStock}
 
 func (v verdict) word() string {
 	switch {
@@ -97,16 +97,19 @@ var inTable = strings.NewReplacer("\n", " ", "|", `\|`, "*", `\*`, "<", `\<`)
 
 // markdown returns the table of all verdicts.
 func markdown(verdicts []verdict) []byte {
-	text := fmt.Appendf(nil, "| cell | verdict | %s | findings | why |\n|---|---|---|---|---|---|---|---|\n",
-		strings.Join(subjectNames, " | "))
+	text := fmt.Appendf(nil, "| cell | verdict | %s | findings | why |\n|---|---|%s---|---|\n",
+		strings.Join(subjectNames, " | "), strings.Repeat("---|", len(subjectNames)))
 	for _, v := range verdicts {
-		var names []string
+		var summaries, names []string
+		for _, name := range subjectNames {
+			summaries = append(summaries, v.summary(name))
+		}
 		for _, f := range v.found {
 			names = append(names, f.name())
 		}
 		why := inTable.Replace(strings.Join(slices.Concat(v.reasons(), v.causes), "; "))
-		text = fmt.Appendf(text, "| %v | %s | %s | %s | %s | %s | %s | %s |\n", v.cell, v.word(),
-			v.summary(ours), v.summary(stock), v.summary(lastRelease), v.summary(threeCopies), strings.Join(names, " "), why)
+		text = fmt.Appendf(text, "| %v | %s | %s | %s | %s |\n", v.cell, v.word(),
+			strings.Join(summaries, " | "), strings.Join(names, " "), why)
 	}
 	return text
 }

@@ -72,7 +72,7 @@ func newRunner(s subject, o options, sites *room) (*runner, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the programs of %s: %w", s.name, err)
 	}
-	if s.name != threeCopies {
+	if s.name == ours || s.name == stock || s.name == lastRelease {
 		fmt.Fprintf(os.Stdout, "%s: %s", s.name, version)
 	}
 	files := []string{s.program("server"), s.program("sentinel")}
@@ -96,7 +96,7 @@ func newRunner(s subject, o options, sites *room) (*runner, error) {
 		digest.Write(data)
 	}
 	dir := filepath.Join(o.cache, fmt.Sprintf("%s-%.6x", s.name, digest.Sum(nil)))
-	reuse := s.name != ours && s.name != threeCopies || o.resume // The pair and three copies must share their load.
+	reuse := !s.isUnderTest() || o.resume // The pair and three copies must share their load.
 	return &runner{subject: s, dir: dir, logs: o.dir, reuse: reuse, sites: sites}, os.MkdirAll(dir, 0o755)
 }
 

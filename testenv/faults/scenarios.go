@@ -37,6 +37,7 @@ var scenarios = []*fault{
 		name: slowReads, places: []place{replica}, strike: amidSlowReads(onLinks(inbound(lab.DropLarge))),
 		lengths: []time.Duration{pastDetection, pastWait},
 	},
+	{name: slowCall, places: []place{primary}, strike: occupy, ofProcess: true, lengths: []time.Duration{pastDetection}},
 	{
 		name: "thrice-killed", places: []place{primary}, strike: kill, ofProcess: true,
 		lengths: []time.Duration{pastDetection}, times: thrice, hasRoamers: true,

@@ -39,8 +39,9 @@ type site struct {
 	fleet   []*machine
 	// application has all clients but the producers of jobs, messages and expiries, which go on while it is struck.
 	application, producers *machine
-	// desk is where the checks run.
-	desk *lab.Host
+	// desk is where the checks run. deskWrapper gives a program there the name servers.
+	desk        *lab.Host
+	deskWrapper []string
 	// names is empty unless the fleet goes by name.
 	names lab.NameServers
 	// view is the fleet, or the first shard of a cluster. cluster has all shards.
@@ -101,7 +102,7 @@ func (s *site) build(dir string) (err error) {
 			return err
 		}
 	}
-	if !s.subject.isStock() {
+	if s.subject.hasFrontPorts() {
 		s.installFrontPorts()
 	}
 	if s.cell.fault.byName {
@@ -257,6 +258,9 @@ func (s *site) startNameServers() (err error) {
 			err = errors.Join(err, s.names.Serve(service))
 		}
 	}
+	task := s.desk.NewService("task", s.subject.program("cli"))
+	err = errors.Join(err, s.names.Serve(task))
+	s.deskWrapper = task.Wrapper
 	return err
 }
 

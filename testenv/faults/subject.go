@@ -38,9 +38,13 @@ type subject struct {
 // knows. Stock has its defaults, with the same AOF and timeouts.
 func newSubject(ctx context.Context, name, folder string, files shipped.Files) (subject, error) {
 	folder, err := filepath.Abs(folder)
-	if name == stock {
+	if name == stock || name == quickStock {
+		timeouts := files.Timeouts(ha.Name)
+		if name == quickStock {
+			timeouts = quickTimeouts(files.RecoveryTime)
+		}
 		return subject{
-			name: name, folder: folder, server: "appendonly yes\n", sentinel: files.Timeouts(ha.Name),
+			name: name, folder: folder, server: "appendonly yes\n", sentinel: timeouts,
 			node: fmt.Sprintf("cluster-enabled yes\ncluster-node-timeout %d\n", files.DownAfter.Milliseconds()),
 		}, err
 	}
@@ -55,7 +59,14 @@ func newSubject(ctx context.Context, name, folder string, files shipped.Files) (
 	}, err
 }
 
-func (s subject) isStock() bool { return s.name == stock }
+func (s subject) isStock() bool { return s.name == stock || s.name == quickStock }
+
+// isUnderTest reports whether the subject has the programs of -bin.
+func (s subject) isUnderTest() bool {
+	return s.name == ours || s.name == threeCopies || s.name == direct
+}
+
+func (s subject) hasFrontPorts() bool { return !s.isStock() && s.name != direct }
 
 // program returns the path of valkey-<kind>.
 func (s subject) program(kind string) string { return filepath.Join(s.folder, "valkey-"+kind) }

@@ -18,10 +18,14 @@ type column struct {
 
 var (
 	throughFront = column{"ours, through the front port", ours, isFronted}
-	bySentinels  = column{"ours, by asking the sentinels", ours, isAware}
-
-	fleetColumns = []column{throughFront, bySentinels, {"Valkey", stock, isFronted}}
-	pairColumns  = []column{throughFront, bySentinels, {"three copies, through the front port", threeCopies, isFronted}}
+	fleetColumns = []column{throughFront, {"Valkey", stock, isFronted}}
+	alikeColumns = []column{
+		throughFront,
+		{"ours, by asking the sentinels", direct, isFronted},
+		{"Valkey, tuned", quickStock, isFronted},
+		{"Valkey", stock, isFronted},
+	}
+	pairColumns = []column{throughFront, {"three copies, through the front port", threeCopies, isFronted}}
 	// On stock, each library has its own way through a failover.
 	shardColumns = []column{throughFront, onStock(goRedisName), onStock(valkeyGoName), onStock(redisPyName)}
 )
@@ -36,7 +40,7 @@ var summaryTables = []struct {
 	places  []place
 	columns []column
 }{
-	{"one machine of the fleet", []place{primary, replica, leader}, fleetColumns},
+	{"one machine of the fleet", oneFleetMachine, alikeColumns},
 	{"the application's machine", []place{application}, fleetColumns},
 	{"all servers", []place{allServers}, fleetColumns},
 	{"one machine of a pair", inThePair, pairColumns},
@@ -79,10 +83,8 @@ func (c column) outcomesIn(row []verdict) (outcomes []traffic.Outcome) {
 	return outcomes
 }
 
-// isAware selects the client that asks the sentinels in any fleet. isFronted selects the others, which use our front
-// port, and ask stock's sentinels.
-func isAware(o traffic.Outcome) bool   { return o.Client == sentinelAware }
-func isFronted(o traffic.Outcome) bool { return !isAware(o) }
+// isFronted selects the clients that use a front port if the subject has one, and otherwise ask the sentinels.
+func isFronted(o traffic.Outcome) bool { return o.Client != sentinelAware }
 
 // outcomes returns what the wanted clients have noticed in a subject's last trial.
 func (v verdict) outcomes(subject string, wanted func(traffic.Outcome) bool) (outcomes []traffic.Outcome) {
@@ -111,7 +113,35 @@ func suffered(outcomes []traffic.Outcome) string {
 		}
 	}
 	add(len(sum.Errors), "failed")
-	add(sum.Lost, "lost")
+	lostOf := map[string]int{}
+	for _, o := range outcomes {
+		lostOf[cargoOf(o.Client)] += o.Lost
+	}
+	for _, cargo := range []string{write, job, message} {
+		if lostOf[cargo] == 1 {
+			add(1, cargo+" lost")
+		} else {
+			add(lostOf[cargo], cargo+"s lost")
+		}
+	}
 	add(sum.Doubled, "doubled")
 	return strings.Join(parts, ", ")
+}
+
+// What a client can lose. Only a write has been acknowledged to it.
+const (
+	write   = "write"
+	job     = "job"
+	message = "message"
+)
+
+func cargoOf(client string) string {
+	switch {
+	case strings.Contains(client, workers):
+		return job
+	case client == gateway, client == expiries, strings.Contains(client, shardedChannel):
+		return message
+	default:
+		return write
+	}
 }

@@ -64,6 +64,7 @@ const (
 	frozen    = "frozen"
 	busy      = "busy"
 	slowReads = "large-in-slow-reads"
+	slowCall  = "slow-call"
 	noMemory  = "no-memory"
 	powerCut  = "power-cut"
 )
@@ -127,8 +128,9 @@ func (c cell) usesFleetFronts() bool { return c.fault.hasRoamers || c.fault.crow
 func (c cell) strikes() int { return max(c.fault.times, 1) }
 
 // failoversMax allows a shard one for each strike. A crowd's faults spare the primary, which must then keep its role.
+// So must one that is only busy.
 func (c cell) failoversMax() int {
-	if c.fault.crowd != noCrowd {
+	if c.fault.crowd != noCrowd || c.fault.name == slowCall {
 		return 0
 	}
 	return c.strikes()
@@ -145,7 +147,7 @@ func (c cell) serverLines() string {
 	if c.fault.name == powerCut && c.place == allServers {
 		lines += "appendfsync always\n" // The guide promises nothing about the last second without it.
 	}
-	if c.fault.name == busy || c.fault.name == slowReads {
+	if c.fault.name == busy || c.fault.name == slowReads || c.fault.name == slowCall {
 		lines += "enable-debug-command yes\n" // DEBUG SLEEP is a slow command that takes no CPU from other sites.
 	}
 	if c.fault.crowd == movingCrowd {

@@ -38,6 +38,8 @@ type examiner struct {
 	known      knownFailures
 	own        source
 	references map[string]source
+	// alike is empty without -alike.
+	alike map[string]source
 }
 
 // examine tries ours again only if this machine has stalled and nothing final was found, or to see a known failure.
@@ -67,6 +69,7 @@ func (e examiner) examine(ctx context.Context, c cell) verdict {
 			break
 		}
 	}
+	e.showAlike(ctx, &v)
 	return v
 }
 
