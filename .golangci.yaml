@@ -68,7 +68,7 @@ linters:
             - golang.org/x/sys # system calls that package syscall lacks
             - golang.org/x/text # Unicode's case folding
             - google.golang.org/protobuf # the form of raft's messages
-            - gopkg.in/yaml.v3 # reads the chart's values in a test
+            - go.yaml.in/yaml/v3 # reads the chart's values in a test
             - gotest.tools/gotestsum # collects the results of go test
           deny:
             - pkg: log$

@@ -13,6 +13,10 @@ export VALKEY_TAGS := $(TAGS)
 export GOFLAGS     := $(shell go env GOFLAGS 2>/dev/null) -trimpath -gcflags=all=-dwarf=false -tags=$(TAGS)
 export CGO_ENABLED := 0
 
+# ./... ends at the modules of the harnesses and the tools, which go.work adds.
+MODULES   := . ./testenv ./tools
+ALL       := $(MODULES:%=%/...)
+
 LDFLAGS   := -s -w -X valkey/internal/version.linked=$(shell dist/version commit)
 BUILD     := go build -ldflags '$(LDFLAGS)'
 FUZZTIME  ?= 20000x
@@ -38,7 +42,7 @@ ARCHIVE   :=
 COUNT     ?= 10
 BENCH     ?= .
 BASE      ?=
-PKG       ?= ./...
+PKG       ?= $(ALL)
 ARGS      ?=
 RUN       ?= .
 VULNDB    ?= https://vuln.go.dev
@@ -53,7 +57,9 @@ hosted     = $(if $(filter yes,$(MODHOST)),$(1),@echo "valkey-server-modules is 
 with_cgo   = $(subst go run,go run -exec 'env CGO_ENABLED=1',$(1))
 
 # Pinned tools. `go tool` would ignore the flags above. They compile faster without inlining, and run briefly.
-TOOL      := go run -modfile=tools/pinned/go.mod '-gcflags=github.com/...=-l -dwarf=false'
+# -modfile works only outside the workspace. $(call in_workspace,TOOL) lets the tool itself see all modules again.
+in_workspace = $(subst go run,go run -exec 'env GOWORK=',$(1))
+TOOL      := env GOWORK=off go run -modfile=tools/pinned/go.mod '-gcflags=github.com/...=-l -dwarf=false'
 GOIMPORTS := $(TOOL) golang.org/x/tools/cmd/goimports
 LINTER    := $(TOOL) github.com/golangci/golangci-lint/v2/cmd/golangci-lint
 BENCHSTAT := $(TOOL) golang.org/x/perf/cmd/benchstat
@@ -83,7 +89,7 @@ tests = go run ./tools/testreport -tier $(1) $(if $(filter listed,$(SKIPS)),-str
 
 # SHORT=1 narrows the tiers of invariants and races to what CI has time for: the two planes, without the tools that
 # drive them, and without the tests that take longest under the race detector. It leaves LONG_E2E out of e2e, too.
-CHECKED    := $(if $(SHORT),./frontend/... ./frontport/... ./protocol/... ./internal/... ./quorum/... ./sentinel/... ./server/... ./store/... ./testenv/sim,./...)
+CHECKED    := $(if $(SHORT),./frontend/... ./frontport/... ./protocol/... ./internal/... ./quorum/... ./sentinel/... ./server/... ./store/... ./testenv/sim,$(ALL))
 TESTED     := go list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' -tags $(TAGS),invariants $(CHECKED)
 LONG_RACES := $(if $(SHORT),|SameData|LoopAllocatesNothing|CopyOfTablesStandsAlone|TheAdvisedRulesRestoreEveryUser|Scripts)
 LONG_E2E   := InstallFromGit|FleetToolKeepsItsArchiver|ResidentMemory|FleetGrowsToThreeShardsAndBack
@@ -145,21 +151,22 @@ release: ## freeze formats and surface as VERSION=x.y.z, date the changelog, com
 
 .PHONY: fmt
 fmt: ## goimports, which includes gofmt, over every Go file
-	$(GOIMPORTS) -local valkey -w $$(git ls-files '*.go')
+	$(call in_workspace,$(GOIMPORTS)) -local valkey -w $$(git ls-files '*.go')
 
 .PHONY: tidy
-tidy: ## go mod tidy
-	go mod tidy
+tidy: ## go mod tidy in each module, with the same versions in all
+	go work sync
+	for module in $(MODULES); do go -C $$module mod tidy; done
 
 .PHONY: generate
 generate: ## go generate: docs/reference/compat.md and whatever else is derived
-	go generate ./...
+	go generate $(ALL)
 
 .PHONY: lint
 lint: ## golangci-lint, which includes go vet, and the repository's manners
 	@# golangci-lint sees the files of one set of build tags; the other runs are for the rest.
-	$(LINTER) run ./...
-	$(LINTER) run --build-tags invariants $$(git grep -l '^//go:build invariants' | xargs dirname | sed 's|^|./|')
+	$(call in_workspace,$(LINTER)) run $(ALL)
+	$(call in_workspace,$(LINTER)) run --build-tags invariants $$(git grep -l '^//go:build invariants' | xargs dirname | sed 's|^|./|')
 	@# cgo's cached output names its source by the full path, which linters open. The flag keeps each clone's apart.
 	$(call hosted,CGO_CPPFLAGS='"-I$(CURDIR)"' $(call with_cgo,$(LINTER)) run $(HOSTED))
 	$(LINTER) run --build-tags image ./cmd/valkey-server ./cmd/internal/program
@@ -179,7 +186,7 @@ check-files: ## fmt, tidy and generate; fails when they changed a file
 
 .PHONY: test
 test: ## unit tests and scripts; about five minutes
-	$(call tests,test) ./...
+	$(call tests,test) $(ALL)
 	$(call hosted,$(call with_cgo,$(call tests,test)) $(HOSTED))
 
 .PHONY: test-race race
@@ -371,7 +378,7 @@ bench-compare: ## Go benchmarks of this tree against BASE=<ref> (HEAD~1), by ben
 
 .PHONY: cover
 cover: ## coverage by package
-	go test -coverprofile=cover.out -coverpkg=./... ./... >/dev/null
+	go test -coverprofile=cover.out -coverpkg=work $(ALL) >/dev/null
 	go tool cover -func=cover.out | tail -n 1
 
 .PHONY: ci ci-full

@@ -63,19 +63,19 @@ func BuildProgram(dir, name string) error {
 	return nil
 }
 
-// ModuleRoot walks up to the folder of go.mod.
+// ModuleRoot walks up to the folder of go.work, which is that of the programs' module.
 func ModuleRoot() (string, error) {
 	dir, err := os.Getwd()
 	if err != nil {
 		return "", fmt.Errorf("testenv: %w", err)
 	}
 	for {
-		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
+		if _, err := os.Stat(filepath.Join(dir, "go.work")); err == nil {
 			return dir, nil
 		}
 		up := filepath.Dir(dir)
 		if up == dir {
-			return "", fmt.Errorf("testenv: no go.mod above the working folder")
+			return "", fmt.Errorf("testenv: no go.work above the working folder")
 		}
 		dir = up
 	}

@@ -133,11 +133,12 @@ type chartTools struct{ dir, chart, namespace string }
 func buildChartTools(t *testing.T) chartTools {
 	t.Helper()
 	const module, dir = "../../tools/pinned/helm", "../../bin/chart-tools"
-	if out, err := exec.Command("go", "-C", module, "mod", "download").CombinedOutput(); err != nil {
+	download := exec.Command("env", "GOWORK=off", "go", "-C", module, "mod", "download")
+	if out, err := download.CombinedOutput(); err != nil {
 		t.Skipf("SKIPPED: helm's modules cannot be downloaded: %s", tail(string(out)))
 	}
-	local(t, `go -C "$0" build '-gcflags=all=-N -l -dwarf=false' -ldflags '-s -w' -o "$PWD/$1/" tool ./typecheck`,
-		module, dir)
+	local(t, `GOWORK=off go -C "$0" build '-gcflags=all=-N -l -dwarf=false' -ldflags '-s -w' \
+		-o "$PWD/$1/" tool ./typecheck`, module, dir)
 	return chartTools{dir: dir, chart: chart, namespace: "shop"}
 }
 
