@@ -39,7 +39,7 @@ func (h *handler) Run(r *netloop.Round) {
 	debug.SetPanicOnFault(true) // An invalid memory access on this goroutine becomes a panic, for reportCrash.
 	l, ok := r.Loop.State.(*lane)
 	if !ok {
-		l = &lane{conns: h.s.conns.ForLoop(), commit: h.s.storage.CommitUnguarded}
+		l = &lane{conns: h.s.conns.ForLoop(), commit: h.s.storage.Appender.CommitUnguarded}
 		r.Loop.State = l
 	}
 	reads := l.resolve(h.s.engine, r)
@@ -54,7 +54,7 @@ func (h *handler) Run(r *netloop.Round) {
 	clear(l.requests) // Stale entries would keep clients and their arguments alive.
 	l.rest = l.rest[:0]
 	if r.BeforeReplies == nil {
-		h.s.storage.CommitUnguarded()
+		h.s.storage.Appender.CommitUnguarded()
 	}
 }
 
@@ -175,7 +175,7 @@ func (h *handler) Note(token [mux.NoteBytes]byte) {
 // Tick does the first loop's periodic work, and returns when it should be called next.
 func (h *handler) Tick() clock.Instant {
 	next := h.tick()
-	h.s.storage.CommitUnguarded()
+	h.s.storage.Appender.CommitUnguarded()
 	return next
 }
 
@@ -192,7 +192,7 @@ func (h *handler) tick() clock.Instant {
 		h.s.health.tend(ms)
 		h.s.heap.tend(ms)
 	}
-	step, again := h.s.storage.Jobs.Step(e.Now())
+	step, again := h.s.storage.Scheduler.Jobs.Step(e.Now())
 	next, more := h.s.after()
 	e.Front.EndCycle(0, clock.Read().Sub(now), 0)
 	if more || again {

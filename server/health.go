@@ -67,7 +67,7 @@ func checkRoom(folder string) error {
 
 // life returns the answer to a sentinel's liveness question. It takes no lock.
 func (h *health) life() outlook.Life {
-	l := outlook.Life{Blocked: h.s.storage.Overdue()}
+	l := outlook.Life{Blocked: h.s.storage.Appender.Overdue()}
 	if !h.isWatched.Load() {
 		return l
 	}
@@ -83,7 +83,7 @@ func (h *health) life() outlook.Life {
 func (h *health) ExitUnlessCovered() {
 	s, why := h.s, "replica-ignore-disk-write-errors is no"
 	if s.strict.OutlastsDisk() {
-		if s.storage.Unwritten() < unwrittenMax && s.engine.Memory.HasMargin(1<<10, unwrittenMargin) {
+		if s.storage.Appender.Unwritten() < unwrittenMax && s.engine.Memory.HasMargin(1<<10, unwrittenMargin) {
 			return
 		}
 		why = "it has no memory for more of them"

@@ -94,9 +94,12 @@ func (h host) rewriteRole(fsys vfs.FS, path string) error {
 // debugging implements engine.Debug, the hooks of the DEBUG command.
 type debugging struct {
 	s *Server
-	// Storage provides Reload, LoadLog and SlowLog.
+	// Storage provides Reload and LoadLog.
 	*persist.Storage
 }
+
+// SlowLog is [persist.Appender.SlowLog].
+func (d debugging) SlowLog(pause time.Duration) { d.Appender.SlowLog(pause) }
 
 // PauseSweep stops, or lets resume, the loops' reclaiming of query buffers from idle connections.
 func (d debugging) PauseSweep(on bool) { d.s.loops.PauseSweep(on) }

@@ -40,7 +40,7 @@ func TestSettingsKeepReadsParallel(t *testing.T) {
 	} {
 		t.Run(settings, func(t *testing.T) {
 			s := newIdle(t, strings.Fields(settings)...)
-			s.storage.Locked(s.storage.Serve)
+			s.storage.Appender.Locked(s.storage.Serve)
 			loop := netloop.NewOffline(&handler{s}, 1)
 			conn := loop.Open()
 			run := func(call string) int {

@@ -79,7 +79,7 @@ func serveModel(b *testing.B) *Server {
 // modelRate measures the requests per second with the given number of loops.
 func modelRate(b *testing.B, s *Server, loops, clients int) float64 {
 	b.Helper()
-	s.storage.Locked(func() { s.config.IoThreads = int64(loops) })
+	s.storage.Appender.Locked(func() { s.config.IoThreads = int64(loops) })
 	runtime.GOMAXPROCS(loops + 1)
 	var requests atomic.Int64
 	var group sync.WaitGroup

@@ -38,7 +38,7 @@ func (f *forecaster) Outlook() outlook.Outlook {
 	if c.MinReplicasMaxLag > 0 {
 		o.MinReplicas = c.MinReplicasToWrite
 	}
-	if lower, upper, measured := f.s.storage.SyncDelays(); measured {
+	if lower, upper, measured := f.s.storage.Appender.SyncDelays(); measured {
 		o.FsyncLowerMs, o.FsyncUpperMs = lower.Milliseconds(), upper.Milliseconds()+1
 	}
 	if f.disks.full.Load() || f.disks.readOnly.Load() {

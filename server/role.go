@@ -48,7 +48,7 @@ func (s *Server) promote() {
 	s.primary.DropAll() // The replicas reconnect, and resume under the new id.
 	s.engine.Repl.RefreshGoodReplicas()
 	_ = s.scoreOOM()
-	s.storage.RestartLog()
+	s.storage.Appender.RestartLog()
 	s.strict.Promoted()
 	s.sessions.Promoted(s.strict.TakeSlowRequest())
 	s.engine.Observers.Announce(observe.Announcement{Kind: observe.RoleChanged})
@@ -193,8 +193,9 @@ func (h host) Replication() engine.Replication {
 	input, discarded := s.replica.Traffic()
 	return engine.Replication{
 		Primary: s.replica.Link(), Failover: string(s.failover.State()), SentBytes: s.primary.Traffic(),
-		WaitingPSync: s.primary.Reservations(), Discarded: discarded, ReadBytes: input, FileOffset: s.storage.Durable(),
-		Receipts: s.sessions.Protector.Status(), Strict: s.strict.Status(), Stopping: s.shutdown.succession.Waiting(),
+		WaitingPSync: s.primary.Reservations(), Discarded: discarded, ReadBytes: input,
+		FileOffset: s.storage.Appender.Durable(),
+		Receipts:   s.sessions.Protector.Status(), Strict: s.strict.Status(), Stopping: s.shutdown.succession.Waiting(),
 	}
 }
 

@@ -225,8 +225,9 @@ func (s *Server) openEngine(keepsSlots bool) error {
 	}
 	s.engine = engine.New(engine.Options{
 		Config: c, Store: s.store, Commands: table, Modules: modules, Host: host{s}, Seed: randomSeed(),
-		Process: host{s}, Storage: &s.storage, Topology: host{s}, Replicas: host{s}, Migrator: &s.migrator,
-		Debug: debugging{s, &s.storage}, Workers: &s.workers, Headroom: &s.heap.headroom,
+		Process: host{s}, Storage: persist.Commands{Storage: &s.storage}, Topology: host{s}, Replicas: host{s},
+		Migrator: &s.migrator,
+		Debug:    debugging{s, &s.storage}, Workers: &s.workers, Headroom: &s.heap.headroom,
 		StringMax: int(shell.MachineBytes()), Monotonic: fastclock.New().Now,
 	})
 	s.workers.s, s.pager = s, pager{s.store, &s.heap.headroom, make(chan struct{}, 1)}
@@ -277,7 +278,7 @@ func (s *Server) run(ctx context.Context) error {
 	load, keep := make(chan struct{}), make(chan struct{})
 	go func() { // owned by run, which waits for it; ends with ctx
 		defer close(keep)
-		s.storage.KeepLog(ctx)
+		s.storage.Appender.KeepLog(ctx)
 	}()
 	certificates := make(chan struct{})
 	go s.certificates.Reload(ctx, certificates) // Owned by run, which waits for it; ends with ctx.
@@ -310,9 +311,9 @@ func (s *Server) run(ctx context.Context) error {
 	if s.shard != nil {
 		s.shard.Wait()
 	}
-	s.storage.Jobs.End()
+	s.storage.Scheduler.Jobs.End()
 	<-keep
-	s.storage.CloseLog()
+	s.storage.Appender.CloseLog()
 	if s.fatal != nil {
 		return s.fatal
 	}
@@ -342,11 +343,11 @@ func (s *Server) loadData(ctx context.Context) bool {
 			// Matched by Valkey's tests: "Fatal error loading the DB".
 			s.log.Warn().Msg("Fatal error loading the DB; the lines above give the cause")
 		}
-		s.storage.Locked(func() { s.fatal = fmt.Errorf("cannot load the data: %w", err) })
+		s.storage.Appender.Locked(func() { s.fatal = fmt.Errorf("cannot load the data: %w", err) })
 		s.stop()
 		return false
 	}
-	s.storage.Locked(func() {
+	s.storage.Appender.Locked(func() {
 		_ = s.scoreOOM() // scoreOOM logs its own failures.
 		s.strict.Resume()
 		s.storage.Serve()

@@ -177,17 +177,17 @@ func (s *Server) makeSafe(o engine.ShutdownOptions) error {
 	if err := s.checkSafeExit(o); err != nil {
 		return err
 	}
-	if s.storage.Jobs.Abort(persist.ErrUnwanted, persist.Save, persist.Sync) {
+	if s.storage.Scheduler.Jobs.Abort(persist.ErrUnwanted, persist.Save, persist.Sync) {
 		s.log.Warn().Msg("There is a background save. Cancelling it!")
 	}
-	if err := s.storage.FinishLog(o.Force); err != nil {
+	if err := s.storage.Appender.FinishLog(o.Force); err != nil {
 		return err
 	}
 	if !s.ending().Saves(o.Save, o.NoSave, len(s.config.Save) > 0) {
 		return nil
 	}
 	s.log.Info().Msg("Shutdown: saving a snapshot")
-	err := s.storage.SaveNow()
+	err := s.storage.Saver.SaveNow()
 	switch {
 	case err != nil && o.Force:
 		s.log.Warn().Msg("The snapshot could not be saved, but the shutdown is forced")

@@ -51,21 +51,22 @@ func (s *Server) after() (nextMs clock.Instant, more bool) {
 		s.primary.Archivers.Hurry()
 	}
 	sessionsMs := s.sessions.Step(now)
-	s.replica.Synced(s.storage.Durable())
+	s.replica.Synced(s.storage.Appender.Durable())
 	// A FAILOVER with a timeout suppresses PINGs to replicas, or its target would never catch up.
 	quiet := s.failover.EndMs > 0 && !s.engine.Changes.Allows(change.Heartbeat)
 	handingOver := s.failover.State() == core.WaitingForSync
 	for _, ms := range [...]clock.Instant{
 		s.stepShard(now), s.stepMover(now), s.stepFailover(now), s.stepTakeover(now), s.strict.Step(now, handingOver),
 		s.users.Step(now),
-		s.primary.Feed(now, quiet), s.storage.SaveIfDue(now), s.shutdownCron(now), s.storage.TendLog(now), busMs,
+		s.primary.Feed(now, quiet), s.storage.Saver.SaveIfDue(now), s.shutdownCron(now),
+		s.storage.Appender.TendLog(now), busMs,
 		sessionsMs,
 	} {
 		if ms > 0 && (nextMs == 0 || ms < nextMs) {
 			nextMs = ms
 		}
 	}
-	s.storage.EndBatch(s.strict.GuardsDisk())
+	s.storage.Appender.EndBatch(s.strict.GuardsDisk())
 	return nextMs, more
 }
 
@@ -87,11 +88,11 @@ func (s *Server) endBatch() {
 // batch runs do under the engine lock, like Storage.Locked. But it does the end-of-batch work itself, instead of waking
 // an event loop for that. It suits small, frequent batches.
 func (s *Server) batch(do func()) {
-	s.storage.Lock(false)
+	s.storage.Appender.Lock(false)
 	do()
 	s.endBatch()
-	s.storage.Release()
-	s.storage.Commit()
+	s.storage.Appender.Release()
+	s.storage.Appender.Commit()
 }
 
 // endBusy releases, at exit, the goroutines that wait for a suspended command, which will never finish.

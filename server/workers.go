@@ -24,13 +24,13 @@ func (w *workers) Go(f func(ctx context.Context)) {
 func (w *workers) Hold(f func()) { w.s.storage.Hold(f) }
 
 // Locked implements engine.Workers.
-func (w *workers) Locked(f func()) { w.s.storage.Locked(f) }
+func (w *workers) Locked(f func()) { w.s.storage.Appender.Locked(f) }
 
 // Lock implements engine.Workers.
-func (w *workers) Lock(try bool) bool { return w.s.storage.Lock(try) }
+func (w *workers) Lock(try bool) bool { return w.s.storage.Appender.Lock(try) }
 
 // Unlock implements engine.Workers.
-func (w *workers) Unlock() { w.s.storage.Unlock() }
+func (w *workers) Unlock() { w.s.storage.Appender.Unlock() }
 
 // NodeTLS implements engine.Workers.
 func (w *workers) NodeTLS() *tls.Config { return w.s.certificates.MigrationClient() }

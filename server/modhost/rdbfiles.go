@@ -32,7 +32,7 @@ func apiRdbSave(_ *Context, s *RDBStream, flags int) error {
 	if host.frozen() {
 		return syscall.ENOTSUP
 	}
-	err := host.engine.Storage.(*persist.Storage).SaveTo(s.path)
+	err := host.engine.Storage.(persist.Commands).Storage.Saver.SaveTo(s.path)
 	if err != nil && !errors.As(err, new(syscall.Errno)) {
 		return syscall.EIO
 	}

@@ -18,10 +18,10 @@ import (
 	"valkey/server/snapshot"
 )
 
-// appender maintains the append-only file (AOF): it feeds, commits and rewrites it. The engine lock guards all but aof,
+// Appender maintains the append-only file (AOF): it feeds, commits and rewrites it. The engine lock guards all but aof,
 // work and files.
-type appender struct {
-	*scheduler
+type Appender struct {
+	*Scheduler
 	past past
 
 	aof *aof.Log
@@ -64,7 +64,7 @@ type appender struct {
 var errLogOff = fmt.Errorf("the append-only file was turned off: %w", ErrUnwanted)
 
 // openLog creates the aof.Log, which stays closed until the data is loaded.
-func (a *appender) openLog() {
+func (a *Appender) openLog() {
 	a.work = make(chan struct{}, 1)
 	a.lastTook = -1
 	a.aof = aof.New(aof.Options{
@@ -78,7 +78,7 @@ func (a *appender) openLog() {
 	a.aof.SetTimestamps(a.config.AofTimestampEnabled)
 }
 
-func (a *appender) setAppendfsync() {
+func (a *Appender) setAppendfsync() {
 	policies := map[configs.Appendfsync]aof.Policy{
 		configs.FsyncAlways: aof.Always, configs.FsyncEverysec: aof.Everysec, configs.FsyncNo: aof.Never,
 	}
@@ -86,7 +86,7 @@ func (a *appender) setAppendfsync() {
 }
 
 // setAutoGC applies CONFIG SET aof-disable-auto-gc: it deletes the replaced AOF parts that were kept while that was on.
-func (a *appender) setAutoGC() error {
+func (a *Appender) setAutoGC() error {
 	if a.config.AofDisableAutoGc || a.schedule.Log.Rewriting {
 		return nil
 	}
@@ -102,7 +102,7 @@ var errNoLog = errors.New("Unable to turn on AOF. Check server logs.") //nolint:
 var errShardLog = errors.New("a shard of a strict cluster needs the append-only file, which keeps its slots")
 
 // setAppendonly applies CONFIG SET appendonly.
-func (a *appender) setAppendonly(on bool) error {
+func (a *Appender) setAppendonly(on bool) error {
 	if err := a.config.CheckStrict(); err != nil {
 		return err
 	}
@@ -127,13 +127,13 @@ func (a *appender) setAppendonly(on bool) error {
 }
 
 // startLog turns the AOF on. Writes are appended from the moment at which its first rewrite begins its snapshot.
-func (a *appender) startLog(byHand bool) {
+func (a *Appender) startLog(byHand bool) {
 	a.endedBadly = false
 	a.step(core.LogOn{ByHand: byHand, InExec: a.engine.InExec()})
 }
 
 // stopLog turns the AOF off. KeepLog closes the file afterwards.
-func (a *appender) stopLog() {
+func (a *Appender) stopLog() {
 	if !a.schedule.Log.On {
 		return
 	}
@@ -144,21 +144,21 @@ func (a *appender) stopLog() {
 }
 
 // leaveFiles stops appending writes to the AOF. A call of closeStopped must follow, to close the file.
-func (a *appender) leaveFiles() {
+func (a *Appender) leaveFiles() {
 	a.stops = true
 	a.seen.Err = nil // The error belongs to the abandoned file. A reopened AOF reports its errors afresh.
 	a.feedLog(false)
 }
 
 // feedLog starts or stops appending effects to the AOF.
-func (a *appender) feedLog(on bool) {
+func (a *Appender) feedLog(on bool) {
 	a.fed = on
 	a.routeEffects()
 }
 
 // routeEffects is the only place that connects the engine's effects to the AOF and the replication stream. During DEBUG
 // LOADAOF it connects neither, since the replayed writes have been recorded already.
-func (a *appender) routeEffects() {
+func (a *Appender) routeEffects() {
 	e := a.engine
 	e.Effects.SetAOF(nil)
 	e.Effects.SetStream(nil)
@@ -172,19 +172,19 @@ func (a *appender) routeEffects() {
 }
 
 // RestartLog turns the AOF on again after a full sync or a restore has stopped it, if appendonly is set.
-func (a *appender) RestartLog() {
+func (a *Appender) RestartLog() {
 	if a.config.Appendonly && !a.schedule.Log.On {
 		a.startLog(false)
 	}
 }
 
-func (a *appender) wakeKeepLog() {
+func (a *Appender) wakeKeepLog() {
 	wake.Up(a.work)
 }
 
 // KeepLog is the goroutine that does the AOF's blocking work: closing it, rewriting it, and removing replaced files. It
 // returns once ctx has ended and the work in progress is done.
-func (a *appender) KeepLog(ctx context.Context) {
+func (a *Appender) KeepLog(ctx context.Context) {
 	for {
 		select {
 		case <-ctx.Done():
@@ -206,7 +206,7 @@ func (a *appender) KeepLog(ctx context.Context) {
 }
 
 // closeStopped closes the AOF's file if leaveFiles has asked for that. The caller holds appender.files.
-func (a *appender) closeStopped() {
+func (a *Appender) closeStopped() {
 	stops := false
 	a.Hold(func() { stops, a.stops = a.stops, false })
 	if !stops {
@@ -219,7 +219,7 @@ func (a *appender) closeStopped() {
 
 // FinishLog is called by a shutdown, and returns an error if stopping now would lose data: an AOF whose first base is
 // not yet written cannot be loaded. With force it only warns.
-func (a *appender) FinishLog(force bool) error {
+func (a *Appender) FinishLog(force bool) error {
 	l := &a.schedule.Log
 	switch {
 	case l.Rewriting && l.Waiting && !force:
@@ -244,17 +244,17 @@ func (a *appender) FinishLog(force bool) error {
 var errFirstBase = errors.New("the first base of the append-only file is being written")
 
 // CloseLog writes, fsyncs and closes the AOF when the server stops, so that nothing appended is lost.
-func (a *appender) CloseLog() {
+func (a *Appender) CloseLog() {
 	if err := a.aof.Close(); err != nil {
 		a.log.Warn().Err(err).Msg("Cannot close the AOF")
 	}
 }
 
 // Unwritten returns how many bytes of the AOF are only in memory.
-func (a *appender) Unwritten() int { return a.aof.Status().Buffered }
+func (a *Appender) Unwritten() int { return a.aof.Status().Buffered }
 
 // SyncDelays returns how long replies wait for the AOF's fsync; see [aof.Log.SyncDelays].
-func (a *appender) SyncDelays() (lower, upper time.Duration, measured bool) {
+func (a *Appender) SyncDelays() (lower, upper time.Duration, measured bool) {
 	if !a.schedule.Log.On {
 		return 0, 0, false
 	}
@@ -263,7 +263,7 @@ func (a *appender) SyncDelays() (lower, upper time.Duration, measured bool) {
 
 // TendLog is the AOF's housekeeping: it passes the replication position to the AOF, refuses writes while the AOF has an
 // error, and starts rewrites that are due. It returns when it must run next, or 0 if it needs no timer.
-func (a *appender) TendLog(nowMs clock.Instant) (nextMs clock.Instant) {
+func (a *Appender) TendLog(nowMs clock.Instant) (nextMs clock.Instant) {
 	l := &a.schedule.Log
 	if !l.On && !l.Scheduled {
 		return 0
@@ -293,7 +293,7 @@ func (a *appender) TendLog(nowMs clock.Instant) (nextMs clock.Instant) {
 
 // markLog tells the AOF which replication position its appended commands reach. It must precede every commit of the
 // AOF, because the last position given determines which offset the commit makes durable. The engine lock is held.
-func (a *appender) markLog() {
+func (a *Appender) markLog() {
 	if a.engine.Effects.AOF() != nil && !a.history.Behind() {
 		a.aof.Mark(a.position())
 	}
@@ -301,7 +301,7 @@ func (a *appender) markLog() {
 
 // position returns the data's replication position, to be recorded in the AOF. Without a backlog no replica can share
 // the history, so the position has no replication id and is not recorded.
-func (a *appender) position() aof.Position {
+func (a *Appender) position() aof.Position {
 	h := a.history
 	if !h.Active() {
 		return aof.Position{Offset: h.Offset()}
@@ -320,7 +320,7 @@ func sameError(a, b error) bool {
 	return a == nil && b == nil || a != nil && b != nil && a.Error() == b.Error()
 }
 
-func (a *appender) aofLatency(slow aof.Slowness) {
+func (a *Appender) aofLatency(slow aof.Slowness) {
 	alone := "aof-write-alone"
 	if a.Running() {
 		alone = "aof-write-active-child"
@@ -339,7 +339,7 @@ func (a *appender) aofLatency(slow aof.Slowness) {
 }
 
 // aofState returns the AOF's fields of INFO persistence.
-func (a *appender) aofState() engine.AOFState {
+func (a *Appender) aofState() engine.AOFState {
 	l := &a.schedule.Log
 	st := a.aof.Status()
 	out := engine.AOFState{
@@ -358,20 +358,20 @@ func (a *appender) aofState() engine.AOFState {
 }
 
 // SlowLog delays every write to the AOF by d, for DEBUG AOF-FLUSH-SLEEP.
-func (a *appender) SlowLog(d time.Duration) { a.aof.SetPause(d) }
+func (a *Appender) SlowLog(d time.Duration) { a.aof.SetPause(d) }
 
 // HurryLog asks for an early fsync of the AOF, for WAITAOF.
-func (a *appender) HurryLog() { a.aof.Hurry() }
+func (a *Appender) HurryLog() { a.aof.Hurry() }
 
 // InsistOnSync schedules an fsync of everything appended so far, whatever appendfsync says. Once that is done, Durable
 // covers the current offset.
-func (a *appender) InsistOnSync() {
+func (a *Appender) InsistOnSync() {
 	a.markLog()
 	a.aof.Insist()
 }
 
 // SyncStream is like InsistOnSync, but asks for no fsync if the disk has every write already.
-func (a *appender) SyncStream() {
+func (a *Appender) SyncStream() {
 	a.markLog()
 	if a.Durable() < a.history.Offset() {
 		a.aof.Insist()
@@ -379,7 +379,7 @@ func (a *appender) SyncStream() {
 }
 
 // RewriteLog implements BGREWRITEAOF. Inside a transaction it only schedules the rewrite.
-func (a *appender) RewriteLog(inExec bool) (string, error) {
+func (a *Appender) RewriteLog(inExec bool) (string, error) {
 	switch a.step(core.RewriteAsked{InExec: inExec}) {
 	case core.Started:
 		// Matched by clients: this text and the next are BGREWRITEAOF's replies.
@@ -393,7 +393,7 @@ func (a *appender) RewriteLog(inExec bool) (string, error) {
 
 // tendSetAside holds the kept files within their limits, and measures them for INFO. The returned channel fires when it
 // should run again, and is nil if nothing is to be kept.
-func (a *appender) tendSetAside() <-chan time.Time {
+func (a *Appender) tendSetAside() <-chan time.Time {
 	a.files.Lock()
 	defer a.files.Unlock()
 	a.Hold(a.preserver.instructKeeper)

@@ -11,7 +11,7 @@ import (
 // still running. A replica that started from such a file would resume without the missing data.
 func TestNoPlace(t *testing.T) {
 	shared := &server{config: configs.New(), history: repl.New(repl.NewID(), 1<<20)}
-	s := &appender{scheduler: &scheduler{server: shared}}
+	s := &Appender{Scheduler: &Scheduler{server: shared}}
 	s.Jobs.server = s.server
 	s.history.Adopt(repl.NewID(), 100, 3)
 	if aux := s.Jobs.historyAux(); len(aux) != 3 || aux[0].Value != "3" || aux[2].Value != "100" {

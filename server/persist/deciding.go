@@ -10,8 +10,8 @@ import (
 	"valkey/server/persist/core"
 )
 
-// scheduler is what saver and appender share, so that their snapshots take turns.
-type scheduler struct {
+// Scheduler is what saver and appender share, so that their snapshots take turns.
+type Scheduler struct {
 	*server
 	Jobs     Jobs
 	schedule core.Schedule
@@ -20,32 +20,32 @@ type scheduler struct {
 }
 
 // step is stepAt at the time of the current batch.
-func (s *scheduler) step(ev core.Event) core.Answer { return s.stepAt(ev, s.engine.Front.Clocks()) }
+func (s *Scheduler) step(ev core.Event) core.Answer { return s.stepAt(ev, s.engine.Front.Clocks()) }
 
 // Running reports whether a snapshot of one of the given kinds is being made. No kinds means all but Export. A rewrite
 // also counts before its snapshot begins, and while its files are being installed.
-func (s *scheduler) Running(kinds ...Kind) bool {
+func (s *Scheduler) Running(kinds ...Kind) bool {
 	return s.schedule.Log.Rewriting && Rewrite.among(kinds) || s.Jobs.runs(kinds)
 }
 
 // decide passes an event to the core.Schedule, and carries out the actions that it returns. The result is the answer
 // for the client, if the event has one.
 func (s *Storage) decide(ev core.Event, now clock.Reading) (answer core.Answer) {
-	for _, a := range s.schedule.Step(ev, s.world(), now) {
+	for _, a := range s.Scheduler.schedule.Step(ev, s.world(), now) {
 		switch a := a.(type) {
 		case core.Save:
-			answer, _ = s.startSave(a, s.FileCodec(), nil) // startSave logs its errors.
+			answer, _ = s.Saver.startSave(a, s.FileCodec(), nil) // startSave logs its errors.
 		case core.AbortSave:
-			s.Jobs.Abort(ErrUnwanted, Save, Sync)
+			s.Scheduler.Jobs.Abort(ErrUnwanted, Save, Sync)
 		case core.DeductSaved:
 			s.engine.Keyspace.SetDirty(s.engine.Keyspace.Dirty() - a.Changes)
 		case core.Rewrite:
-			s.startRewrite(a.First)
+			s.Appender.startRewrite(a.First)
 		case core.AbortRewrite:
-			s.abortRewrite()
+			s.Appender.abortRewrite()
 		case core.Writes:
 			s.engine.States.SetDiskError(s.diskError(a))
-			s.engine.States.Set(state.AOFFails, s.seen.Err != nil)
+			s.engine.States.Set(state.AOFFails, s.Appender.seen.Err != nil)
 		case core.Answer:
 			answer = a
 		case core.Note:
@@ -58,9 +58,9 @@ func (s *Storage) decide(ev core.Event, now clock.Reading) (answer core.Answer) 
 func (s *Storage) world() core.World {
 	c := s.config
 	e := s.engine
-	a := &s.appender
+	a := &s.Appender
 	return core.World{
-		Changes: e.Keyspace.Dirty(), Busy: s.Running(), Saving: s.Running(Save, Sync), Yielded: e.Busy(),
+		Changes: e.Keyspace.Dirty(), Busy: s.Scheduler.Running(), Saving: s.Scheduler.Running(Save, Sync), Yielded: e.Busy(),
 		Held:       e.Switches.CronPaused || e.States.Any(state.Loading|state.AsyncLoading),
 		SavePoints: c.Save, StopWrites: c.StopWritesOnBgsaveError,
 		Insists: s.strict() && s.isReplica(), // It would be unfit for a failover meanwhile.
@@ -75,7 +75,7 @@ func (s *Storage) diskError(w core.Writes) error {
 	case w == core.Taken:
 		return nil
 	case w == core.LogFailed:
-		return engine.ErrDiskLog(configs.Strerror(s.seen.Err))
+		return engine.ErrDiskLog(configs.Strerror(s.Appender.seen.Err))
 	case w == core.BaseFailed:
 		return engine.ErrNoBase
 	case s.config.ExtendedRedisCompatibility:

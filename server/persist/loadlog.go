@@ -12,10 +12,10 @@ import (
 
 // loadLog loads the AOF at startup and opens it for appending. It reports whether an AOF existed.
 func (s *Storage) loadLog(ctx context.Context) (found bool, err error) {
-	a := &s.appender
-	s.Locked(func() {
+	a := &s.Appender
+	s.Appender.Locked(func() {
 		a.folder = s.logFolder()
-		s.step(core.LogFound{})
+		s.Scheduler.step(core.LogFound{})
 	})
 	if err := a.aof.Open(); err != nil {
 		s.tellManifestError(err)
@@ -41,15 +41,15 @@ func (s *Storage) loadLog(ctx context.Context) (found bool, err error) {
 	if err != nil {
 		return found, err
 	}
-	format := s.baseFormat()
-	if err := a.aof.Start(format, s.firstBase(format)); err != nil {
+	format := s.Appender.baseFormat()
+	if err := a.aof.Start(format, s.Appender.firstBase(format)); err != nil {
 		s.log.Warn().Err(err).Msg("The append-only file cannot be opened")
 		return found, err
 	}
-	s.noteBase()
-	s.Locked(func() {
-		s.feedLog(true)
-		s.markLog()
+	s.Appender.noteBase()
+	s.Appender.Locked(func() {
+		s.Appender.feedLog(true)
+		s.Appender.markLog()
 		a.aof.Note() // Record the replication position in the AOF at once, so that it applies to everything just loaded.
 	})
 	if !s.config.AofDisableAutoGc {
@@ -62,10 +62,10 @@ func (s *Storage) loadLog(ctx context.Context) (found bool, err error) {
 
 // LoadLog implements DEBUG LOADAOF. It holds the engine lock throughout.
 func (s *Storage) LoadLog() error {
-	if s.schedule.Log.Rewriting {
+	if s.Scheduler.schedule.Log.Rewriting {
 		return engine.ErrRewriteRuns
 	}
-	err := s.aof.Flush()
+	err := s.Appender.aof.Flush()
 	if err == nil {
 		err = s.reloadLog()
 	}
@@ -79,26 +79,26 @@ func (s *Storage) LoadLog() error {
 
 // reloadLog replaces the data by the AOF's content, for DEBUG LOADAOF. The engine lock is held.
 func (s *Storage) reloadLog() error {
-	if err := s.aof.Reread(); err != nil {
+	if err := s.Appender.aof.Reread(); err != nil {
 		s.tellManifestError(err)
 		return err
 	}
 	next := successor{evidence: ownFiles, lineage: unrelated}
-	if s.Durable() >= 0 { // The AOF is on and has its base, so it holds the current data.
+	if s.Appender.Durable() >= 0 { // The AOF is on and has its base, so it holds the current data.
 		next.lineage = descends
 	}
 	consent, err := s.mayDiscard(next)
 	if err != nil {
 		return err
 	}
-	s.reloads = true
-	s.routeEffects()
+	s.Appender.reloads = true
+	s.Appender.routeEffects()
 	consent.flush(false)
 	_, err = (&replay{replayer: s.replayer(), locked: s.alreadyLocked}).all()
 	s.loader.checkStream()
 	s.engine.Keyspace.SetDirty(0)
-	s.reloads = false
-	s.routeEffects()
+	s.Appender.reloads = false
+	s.Appender.routeEffects()
 	return err
 }
 
@@ -116,5 +116,5 @@ func (s *Storage) tellManifestError(err error) {
 }
 
 func (s *Storage) replayer() replayer {
-	return replayer{server: s.server, loader: &s.loader, aof: s.aof, batch: s.Locked}
+	return replayer{server: s.server, loader: &s.loader, aof: s.Appender.aof, batch: s.Appender.Locked}
 }

@@ -28,7 +28,7 @@ const (
 )
 
 // loggedAux returns the field auxLogged for an RDB file that begins now, or nothing while the AOF lacks its base.
-func (a *appender) loggedAux() []snapshot.Aux {
+func (a *Appender) loggedAux() []snapshot.Aux {
 	switch {
 	case !a.schedule.Log.On:
 		return []snapshot.Aux{{Name: auxLogged, Value: notLogged}}
@@ -41,7 +41,7 @@ func (a *appender) loggedAux() []snapshot.Aux {
 }
 
 // noteBase records the fingerprint of the AOF's present base. It takes the engine lock itself.
-func (a *appender) noteBase() {
+func (a *Appender) noteBase() {
 	var base aof.Fingerprint
 	if files, err := a.aof.Files(); err == nil {
 		base = aof.FingerprintOf(a.fs, files.First)

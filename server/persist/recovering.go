@@ -54,7 +54,7 @@ type Recoverer struct {
 // Recoverer dedicates a new server to recovery. It must never serve: it stays in the loading state, so no key expires.
 func (s *Storage) Recoverer() *Recoverer {
 	s.recovers = true
-	return &Recoverer{replayer{server: s.server, loader: &s.loader}, &s.Jobs}
+	return &Recoverer{replayer{server: s.server, loader: &s.loader}, &s.Scheduler.Jobs}
 }
 
 // Recover replays an AOF up to a point, and saves the result atomically as a dump.

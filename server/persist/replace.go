@@ -82,7 +82,7 @@ func (s *Storage) Replace(c *Copy) error {
 	s.Hold(func() {
 		r.route = s.routeOf(c)
 		s.crowded = false
-		s.past.restored = s.past.restored || c.mayFollowRestore(s.history)
+		s.Appender.past.restored = s.Appender.past.restored || c.mayFollowRestore(s.history)
 	})
 	err := r.foresee()
 	if err == nil && r.route == core.InPlace {
@@ -113,7 +113,7 @@ func (r *replacement) runByFile() error {
 	var f copyFile
 	persistent := false
 	s.Hold(func() {
-		f = copyFile{fs: s.fs, temp: s.Jobs.tempFile("rdb"), name: s.DataFile(), syncBytes: receivedSync}
+		f = copyFile{fs: s.fs, temp: s.Scheduler.Jobs.tempFile("rdb"), name: s.DataFile(), syncBytes: receivedSync}
 		f.warrant = s.preserver.dumpWarrant(f.temp)
 		persistent = len(s.config.Save) > 0 || s.config.Appendonly || !s.config.RdbDelSyncFiles
 	})
@@ -126,7 +126,7 @@ func (r *replacement) runByFile() error {
 	if info, err := in.Stat(); err == nil {
 		r.Size = info.Size()
 	}
-	defer s.Locked(r.endLoading)
+	defer s.Appender.Locked(r.endLoading)
 	if err := r.admit(in); err != nil {
 		f.drop()
 		if !errors.As(err, new(rule.Obstacle)) { // cannotSetAside has logged an Obstacle already.
@@ -168,14 +168,14 @@ func (r *replacement) admit(f vfs.File) (err error) {
 	if err := r.setAside(); err != nil {
 		return err
 	}
-	s.Locked(func() {
-		r.saves = s.saves
+	s.Appender.Locked(func() {
+		r.saves = s.Saver.saves
 		if !r.Wanted() {
 			err = ErrUnwanted
 			return
 		}
 		if r.consent, err = s.mayDiscard(r.next); err == nil {
-			s.Jobs.Abort(ErrUnwanted) // A running save would overwrite the received file with older data.
+			s.Scheduler.Jobs.Abort(ErrUnwanted) // A running save would overwrite the received file with older data.
 		}
 	})
 	return err
@@ -243,7 +243,7 @@ func (r *replacement) run() error {
 	s := r.s
 	r.Loading()
 	var o snapshot.LoadOptions
-	s.Locked(func() { o = r.prepare() })
+	s.Appender.Locked(func() { o = r.prepare() })
 	// Matched by Valkey's tests: "Loading DB in memory".
 	s.log.Info().Msg("Full sync: Loading DB in memory")
 	loaded, err := s.loader.loadStream(o)
@@ -265,16 +265,16 @@ func (r *replacement) run() error {
 	}
 	withLog := false
 	s.Hold(func() {
-		withLog = err == nil && r.file != "" && r.saves == s.saves && s.adoptsCopy(loaded.Version) &&
-			s.config.Appendonly && !s.schedule.Log.On
+		withLog = err == nil && r.file != "" && r.saves == s.Saver.saves && s.adoptsCopy(loaded.Version) &&
+			s.config.Appendonly && !s.Scheduler.schedule.Log.On
 	})
 	if withLog {
-		return s.adoptWithLog(r.file, r.Quit, func() error { return r.end(nil) })
+		return s.Appender.adoptWithLog(r.file, r.Quit, func() error { return r.end(nil) })
 	}
-	s.Locked(func() {
+	s.Appender.Locked(func() {
 		// Restart the AOF only if the server has a complete data set, new or old.
 		if err = r.end(err); err == nil || r.spare != nil || !r.begun {
-			s.RestartLog()
+			s.Appender.RestartLog()
 		}
 	})
 	return err
@@ -284,8 +284,8 @@ func (r *replacement) run() error {
 func (r *replacement) prepare() snapshot.LoadOptions {
 	s := r.s
 	if r.Wanted() {
-		s.stopLog()
-		s.Jobs.Abort(ErrUnwanted)
+		s.Appender.stopLog()
+		s.Scheduler.Jobs.Abort(ErrUnwanted)
 	}
 	var into snapshot.Databases = s.store
 	if r.route == core.Beside {
@@ -363,7 +363,7 @@ func (r *replacement) end(err error) error {
 	s.loader.restoreIndexes(r.loaded, false)
 	s.loader.noteWriter(r.loaded)
 	s.loader.adviseOfSnapshot()
-	s.Jobs.bornEmpty, s.Jobs.unplaced = false, 0
+	s.Scheduler.Jobs.bornEmpty, s.Scheduler.Jobs.unplaced = false, 0
 	s.engine.Keyspace.AddDirty(1) // The new data counts as an unsaved change, for the save points.
 	// Matched by Valkey's tests: "Finished with success".
 	s.log.Info().Msg("Full sync: Finished with success")

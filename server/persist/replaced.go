@@ -73,10 +73,10 @@ func (p *past) measure(manifest string) {
 }
 
 // datesWrites reports whether writes go to a complete AOF, with timestamps.
-func (a *appender) datesWrites() bool { return a.config.AofTimestampEnabled && a.Durable() >= 0 }
+func (a *Appender) datesWrites() bool { return a.config.AofTimestampEnabled && a.Durable() >= 0 }
 
 // resumePast is called when CONFIG SET has switched the AOF or its timestamps.
-func (a *appender) resumePast() {
+func (a *Appender) resumePast() {
 	a.past.resumed = time.Now().Unix()
 	a.wakeKeepLog()
 }
@@ -95,7 +95,7 @@ func (p *past) isShort() bool {
 }
 
 // ForecastRestore implements persistence.History.
-func (a *appender) ForecastRestore(whole bool, bytes int64) func() (time.Time, error) {
+func (a *Appender) ForecastRestore(whole bool, bytes int64) func() (time.Time, error) {
 	c := a.config
 	r := rule.Restore{
 		Whole: whole, Bytes: bytes, Saves: len(c.Save) > 0,

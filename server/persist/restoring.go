@@ -19,7 +19,7 @@ import (
 // -LOADING meanwhile.
 func (s *Storage) LoadAtStart(ctx context.Context) error {
 	start := time.Now()
-	links := linkParter{s.server, &s.Jobs}
+	links := linkParter{s.server, &s.Scheduler.Jobs}
 	s.preserver.findSetAside()
 	if s.config.Appendonly {
 		found, err := s.loadLog(ctx)
@@ -54,13 +54,13 @@ func (s *Storage) LoadAtStart(ctx context.Context) error {
 		s.log.Info().Msgf("DB loaded from disk: %.3f seconds", time.Since(start).Seconds())
 	}
 	links.partLinks(false)
-	s.Locked(func() {
+	s.Appender.Locked(func() {
 		err = s.loader.replaceRest(loaded)
 		s.loader.restoreHistory(loaded.Aux)
 		s.loader.adviseOfSnapshot()
 		if found && !s.history.Active() {
 			saved, _ := strconv.ParseInt(loaded.Aux["ctime"], 10, 64) // A file without a save time counts as very old.
-			s.Jobs.unplaced = max(saved, 1)
+			s.Scheduler.Jobs.unplaced = max(saved, 1)
 		}
 	})
 	return err
@@ -79,11 +79,11 @@ func (s *Storage) warnOfIgnoredDump() {
 // Serve ends the startup load, so that clients are served from now on.
 func (s *Storage) Serve() {
 	invariant.Check(s.Loading(), "persist: clients were served before the start was complete")
-	s.step(core.Loaded{})
-	s.Jobs.bornEmpty = s.Keys() == 0
+	s.Scheduler.step(core.Loaded{})
+	s.Scheduler.Jobs.bornEmpty = s.Keys() == 0
 	s.loader.endLoading()
 	s.loader.serving = true
-	s.wakeKeepLog()
+	s.Appender.wakeKeepLog()
 }
 
 // Loading reports whether data is being loaded.
@@ -99,8 +99,9 @@ func (s *Storage) LoadsReceivedCopy() bool { return s.loader.fromFile }
 // Reload implements DEBUG RELOAD.
 func (s *Storage) Reload(r engine.Reload) error {
 	if r.Save {
-		s.Jobs.Abort(ErrUnwanted, Save) // A background save could overwrite the new file with older data before it is loaded.
-		if s.SaveNow() != nil {
+		// A background save could overwrite the new file with older data before it is loaded.
+		s.Scheduler.Jobs.Abort(ErrUnwanted, Save)
+		if s.Saver.SaveNow() != nil {
 			return engine.ErrSaveFailed
 		}
 	}
@@ -145,4 +146,6 @@ func (s *Storage) reloadFile(r engine.Reload) (snapshot.Loaded, bool, error) {
 }
 
 // Pristine reports whether this process started without keys and has had none since.
-func (s *Storage) Pristine() bool { return s.Jobs.bornEmpty && !s.engine.Keyspace.EverChanged() }
+func (s *Storage) Pristine() bool {
+	return s.Scheduler.Jobs.bornEmpty && !s.engine.Keyspace.EverChanged()
+}

@@ -26,14 +26,14 @@ type rewriteRequest struct {
 
 // startRewrite requests an AOF rewrite from the goroutine that runs KeepLog. first is true if the rewrite turns the AOF
 // on.
-func (a *appender) startRewrite(first bool) {
+func (a *Appender) startRewrite(first bool) {
 	a.request = rewriteRequest{format: a.baseFormat(), starts: first}
 	a.rewrites++
 	a.startedAt = a.engine.Now()
 	a.wakeKeepLog()
 }
 
-func (a *appender) baseFormat() string {
+func (a *Appender) baseFormat() string {
 	if a.config.AofUseRdbPreamble {
 		return aof.FormatRDB
 	}
@@ -41,7 +41,7 @@ func (a *appender) baseFormat() string {
 }
 
 // abortRewrite cancels the rewrite that is running or about to start.
-func (a *appender) abortRewrite() {
+func (a *Appender) abortRewrite() {
 	a.request.ended = errLogOff
 	if a.job != nil {
 		a.job.Abort(errLogOff)
@@ -49,7 +49,7 @@ func (a *appender) abortRewrite() {
 }
 
 // rewrite runs the requested AOF rewrite on the KeepLog goroutine, and blocks until it is over.
-func (a *appender) rewrite(ctx context.Context) {
+func (a *Appender) rewrite(ctx context.Context) {
 	var result snapshot.Result
 	err := a.moveLog()
 	if err == nil {
@@ -64,7 +64,7 @@ func (a *appender) rewrite(ctx context.Context) {
 // files in one directory only, so the AOF starts over as if it had just been turned on. If the new directory is
 // unusable, the AOF stays as it is. An AOF that was off at startup has no directory yet, and reads its manifest here
 // for the first time. The caller holds appender.files.
-func (a *appender) moveLog() (err error) {
+func (a *Appender) moveLog() (err error) {
 	folder := ""
 	name := ""
 	a.Hold(func() { folder, name = a.logFolder(), a.config.Appendfilename })
@@ -98,7 +98,7 @@ func (a *appender) moveLog() (err error) {
 	return err
 }
 
-func (a *appender) tryRewrite(ctx context.Context, request rewriteRequest) (r snapshot.Result, err error) {
+func (a *Appender) tryRewrite(ctx context.Context, request rewriteRequest) (r snapshot.Result, err error) {
 	w, err := a.aof.Begin(request.format, request.starts)
 	if err != nil {
 		return r, err
@@ -117,7 +117,7 @@ func (a *appender) tryRewrite(ctx context.Context, request rewriteRequest) (r sn
 
 // finishRewrite replaces the AOF's old files by the new ones. It aborts w instead if err is not nil or the rewrite was
 // cancelled.
-func (a *appender) finishRewrite(w *aof.Rewrite, request rewriteRequest, err error) error {
+func (a *Appender) finishRewrite(w *aof.Rewrite, request rewriteRequest, err error) error {
 	keep, complete := false, false
 	a.Hold(func() {
 		keep = a.config.AofDisableAutoGc
@@ -148,7 +148,7 @@ func (a *appender) finishRewrite(w *aof.Rewrite, request rewriteRequest, err err
 
 // snapshotForLog starts the rewrite's snapshot and switches the AOF to its new increment in the same instant. The
 // snapshot gets all earlier writes, and the increment all later ones. The engine lock is held.
-func (a *appender) snapshotForLog(ctx context.Context, w *aof.Rewrite, request rewriteRequest,
+func (a *Appender) snapshotForLog(ctx context.Context, w *aof.Rewrite, request rewriteRequest,
 	ended chan<- snapshot.Result,
 ) error {
 	switch {
@@ -172,7 +172,7 @@ func (a *appender) snapshotForLog(ctx context.Context, w *aof.Rewrite, request r
 }
 
 // switchTo directs all later writes to the new increment of w.
-func (a *appender) switchTo(w *aof.Rewrite) {
+func (a *Appender) switchTo(w *aof.Rewrite) {
 	w.Switch(a.position())
 	a.past.gapsAtRewrite = a.engine.Effects.Gaps()
 }
@@ -181,7 +181,7 @@ func (a *appender) switchTo(w *aof.Rewrite) {
 // The callback take makes the snapshot the server's data, and the AOF starts before the engine lock is released again.
 // take is called exactly once even if the AOF fails, and its error is returned. If quit is closed, the AOF is left
 // alone.
-func (a *appender) adoptWithLog(file string, quit <-chan struct{}, take func() error) (err error) {
+func (a *Appender) adoptWithLog(file string, quit <-chan struct{}, take func() error) (err error) {
 	a.files.Lock() // Stopping the AOF has aborted any rewrite that holds this lock, so the wait is short.
 	defer a.files.Unlock()
 	select {
@@ -223,7 +223,7 @@ func (a *appender) adoptWithLog(file string, quit <-chan struct{}, take func() e
 }
 
 // baseOptions returns the options for a snapshot that becomes the AOF's base file of the given name and format.
-func (a *appender) baseOptions(name, format string) snapshot.Options {
+func (a *Appender) baseOptions(name, format string) snapshot.Options {
 	folder := a.folder
 	f := &snapshot.File{
 		FS: a.fs, Temp: filepath.Join(folder, a.aof.TempBase()), Warrant: a.aof.Unlisted,
@@ -256,7 +256,7 @@ func (t translated) Write(p []byte) (int, error) { return t.through.Write(p) }
 func (t translated) Finish(err error) error      { return t.File.Finish(t.through.Finish(err)) }
 
 // rewritten records a finished rewrite's statistics for INFO, and then calls rewriteEnded.
-func (a *appender) rewritten(r snapshot.Result, err error) {
+func (a *Appender) rewritten(r snapshot.Result, err error) {
 	a.lastTook = a.engine.Now().SecondsSince(a.startedAt)
 	a.lastOld = r.OldBytes
 	if err == nil {
@@ -267,7 +267,7 @@ func (a *appender) rewritten(r snapshot.Result, err error) {
 }
 
 // rewriteEnded logs a failed or cancelled rewrite, and reports the outcome to the schedule.
-func (a *appender) rewriteEnded(err error) {
+func (a *Appender) rewriteEnded(err error) {
 	outcome := outcomeOf(err)
 	switch outcome {
 	case core.Succeeded:
@@ -281,7 +281,7 @@ func (a *appender) rewriteEnded(err error) {
 }
 
 // firstBase returns the callback with which aof.Log.Start saves a base if the server starts without an AOF.
-func (a *appender) firstBase(format string) func(folder, name string) error {
+func (a *Appender) firstBase(format string) func(folder, name string) error {
 	return func(_, name string) (err error) {
 		a.Locked(func() {
 			a.announce(observe.BaseBegins, nil)

@@ -15,9 +15,9 @@ import (
 	"valkey/store/rdb"
 )
 
-// saver saves the RDB file, and keeps INFO's statistics on that. The engine lock guards it.
-type saver struct {
-	*scheduler
+// Saver saves the RDB file, and keeps INFO's statistics on that. The engine lock guards it.
+type Saver struct {
+	*Scheduler
 	// aux returns the fields that tie a new file to the AOF.
 	aux func() []snapshot.Aux
 
@@ -33,12 +33,12 @@ type saver struct {
 }
 
 // foregroundFile returns the temporary path for SAVE. A fixed name is enough, since only one SAVE runs at a time.
-func (s *saver) foregroundFile() string {
+func (s *Saver) foregroundFile() string {
 	return shell.PathInDir(s.config, fmt.Sprintf("temp-%d.rdb", os.Getpid()))
 }
 
 // fileOptions returns the options for a snapshot that is written to temp and then renamed over the RDB file.
-func (s *saver) fileOptions(temp string, codec envelope.Codec) snapshot.Options {
+func (s *Saver) fileOptions(temp string, codec envelope.Codec) snapshot.Options {
 	f := &snapshot.File{
 		FS: s.fs, Temp: temp, Name: s.DataFile(), Warrant: s.preserver.dumpWarrant(temp),
 		Incremental: s.config.RdbSaveIncrementalFsync,
@@ -51,7 +51,7 @@ func (s *saver) fileOptions(temp string, codec envelope.Codec) snapshot.Options 
 
 // SaveNow saves the RDB file synchronously, blocking all clients. If a background save is running, the caller must have
 // aborted it.
-func (s *saver) SaveNow() error {
+func (s *Saver) SaveNow() error {
 	s.saves++
 	s.announce(observe.SaveBegins, nil)
 	if err := s.Jobs.snapshotNow(s.fileOptions(s.foregroundFile(), s.FileCodec())); err != nil {
@@ -64,7 +64,7 @@ func (s *saver) SaveNow() error {
 }
 
 // SaveTo saves the data atomically to a file that a module has named, blocking all clients.
-func (s *saver) SaveTo(name string) error {
+func (s *Saver) SaveTo(name string) error {
 	s.announce(observe.SaveBegins, nil)
 	f := &snapshot.File{
 		FS: s.fs, Temp: fmt.Sprintf("%s.%d.tmp", name, os.Getpid()), Name: name, Warrant: datafile.Ordered,
@@ -79,12 +79,12 @@ func (s *saver) SaveTo(name string) error {
 
 // SaveFor starts a background save for a disk-based full sync, in a codec that the replica can read. ended is called
 // with the result, under the engine lock.
-func (s *saver) SaveFor(codec envelope.Codec, ended func(error)) error {
+func (s *Saver) SaveFor(codec envelope.Codec, ended func(error)) error {
 	_, err := s.startSave(core.Save{}, codec, ended)
 	return err
 }
 
-func (s *saver) startSave(save core.Save, codec envelope.Codec, ended func(error)) (core.Answer, error) {
+func (s *Saver) startSave(save core.Save, codec envelope.Codec, ended func(error)) (core.Answer, error) {
 	s.saves++
 	s.counted++
 	_, err := s.Jobs.Start(Save, s.fileOptions(s.Jobs.tempFile("rdb"), codec), func(r snapshot.Result) {
@@ -103,7 +103,7 @@ func (s *saver) startSave(save core.Save, codec envelope.Codec, ended func(error
 }
 
 // saved is called when a background save ends. It logs the result and reports it to the schedule.
-func (s *saver) saved(r snapshot.Result) {
+func (s *Saver) saved(r snapshot.Result) {
 	outcome := outcomeOf(r.Err)
 	switch outcome {
 	case core.Succeeded:
@@ -122,7 +122,7 @@ func (s *saver) saved(r snapshot.Result) {
 }
 
 // SaveIfDue starts a background save if one is due. It returns when it must run next.
-func (s *saver) SaveIfDue(nowMs clock.Instant) (nextMs clock.Instant) {
+func (s *Saver) SaveIfDue(nowMs clock.Instant) (nextMs clock.Instant) {
 	if nowMs >= s.nextCheckMs {
 		s.nextCheckMs = nowMs + core.TickMs
 		s.step(core.SaveTick{})
@@ -131,7 +131,7 @@ func (s *saver) SaveIfDue(nowMs clock.Instant) (nextMs clock.Instant) {
 }
 
 // Save implements SAVE.
-func (s *saver) Save() error {
+func (s *Saver) Save() error {
 	if s.Running(Save, Sync) {
 		return engine.ErrSaveRunning
 	}
@@ -143,7 +143,7 @@ func (s *saver) Save() error {
 }
 
 // BackgroundSave implements BGSAVE.
-func (s *saver) BackgroundSave(r engine.SaveRequest, inExec bool) (string, error) {
+func (s *Saver) BackgroundSave(r engine.SaveRequest, inExec bool) (string, error) {
 	var ev core.Event = core.SaveAsked{Schedule: r == engine.SaveSchedule, InExec: inExec}
 	if r == engine.SaveCancel {
 		ev = core.CancelAsked{}
@@ -170,7 +170,7 @@ func (s *saver) BackgroundSave(r engine.SaveRequest, inExec bool) (string, error
 
 // Flushed is called when all databases have been flushed. It cancels any save of the old data and, if there are save
 // points, saves the empty data set. Otherwise the old data would return at the next start.
-func (s *saver) Flushed() {
+func (s *Saver) Flushed() {
 	s.Jobs.Abort(ErrUnwanted, Save, Sync)
 	if len(s.config.Save) > 0 {
 		_ = s.SaveNow() // SaveNow logs its errors.

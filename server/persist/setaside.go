@@ -70,12 +70,12 @@ func (r *replacement) foresee() error {
 		s.preserver.instructKeeper()
 		l := r.assess()
 		keeps, insists = l.Keep(), s.preserver.insists() && l.saved.name == ""
-		r.logged = s.Durable() >= 0 && s.fed && s.seen.Err == nil
+		r.logged = s.Appender.Durable() >= 0 && s.Appender.fed && s.Appender.seen.Err == nil
 	})
 	if !keeps {
 		return nil
 	}
-	r.logged = r.logged && s.aof.Flush() == nil
+	r.logged = r.logged && s.Appender.aof.Flush() == nil
 	if err := fits(s.keeper.Room(), 0, true); err != nil && insists {
 		return s.preserver.cannotSetAside(err)
 	}
@@ -172,7 +172,7 @@ func (r *replacement) reserve(room *rule.Room) {
 		}
 		room.Unwritten = r.route != core.ByFile || c.Appendonly && !s.adoptsCopy(r.Head.Version)
 		if c.Appendonly {
-			room.OldFiles = s.aof.Status().Size
+			room.OldFiles = s.Appender.aof.Status().Size
 			// The AOF grows until a rewrite is due, and stays until that has written a new base.
 			grown := room.Successor + room.Successor/100*min(c.AutoAofRewritePercentage, growthMax)
 			room.Peak = max(grown, c.AutoAofRewriteMinSize) + room.Successor
@@ -192,13 +192,13 @@ func (r *replacement) reserve(room *rule.Room) {
 func (r *replacement) linksLog(room rule.Room, add func(fill func(folder string) error) error) bool {
 	s := r.s
 	rewriting := false
-	s.Hold(func() { rewriting = s.schedule.Log.Rewriting })
+	s.Hold(func() { rewriting = s.Scheduler.schedule.Log.Rewriting })
 	if !r.logged || rewriting {
 		return false
 	}
-	s.files.Lock()
-	defer s.files.Unlock()
-	files, err := s.aof.Files()
+	s.Appender.files.Lock()
+	defer s.Appender.files.Unlock()
+	files, err := s.Appender.aof.Files()
 	if err == nil {
 		err = fits(room, files.Bytes, true)
 	}
@@ -223,10 +223,10 @@ func (r *replacement) dump(folder string, room rule.Room) (err error) {
 	out.left, out.limit = room.Allowance(false)
 	ended := make(chan error, 1)
 	var job *snapshot.Job
-	s.Locked(func() {
-		o := s.Jobs.Options(out, rdb.V80, false)
+	s.Appender.Locked(func() {
+		o := s.Scheduler.Jobs.Options(out, rdb.V80, false)
 		o.Compress, o.Checksum = false, true
-		job, err = s.Jobs.Start(Save, o, func(result snapshot.Result) { ended <- result.Err })
+		job, err = s.Scheduler.Jobs.Start(Save, o, func(result snapshot.Result) { ended <- result.Err })
 	})
 	if err != nil {
 		return err
@@ -235,7 +235,7 @@ func (r *replacement) dump(folder string, room rule.Room) (err error) {
 	case err = <-ended:
 		return err
 	case <-r.Quit:
-		s.Locked(func() { job.Abort(ErrUnwanted) })
+		s.Appender.Locked(func() { job.Abort(ErrUnwanted) })
 		return ErrUnwanted
 	}
 }

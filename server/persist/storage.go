@@ -29,10 +29,11 @@ type Options struct {
 // Storage manages the server's data on disk. It connects its parts, and runs the loads, which involve them all. The
 // engine lock guards the parts, and callers of their methods must hold it unless a method says otherwise.
 type Storage struct {
-	scheduler
-	saver
-	appender
-	loader loader
+	*server
+	Scheduler Scheduler
+	Saver     Saver
+	Appender  Appender
+	loader    loader
 
 	// crowded is true if the last full sync ran out of memory while it loaded alongside the old data, so the next one goes
 	// through a file.
@@ -45,18 +46,19 @@ func (s *Storage) Open(o Options) {
 		config: o.Config, engine: o.Engine, scripts: scripting.Open(&o.Engine.Parts), store: o.Engine.Store,
 		history: o.Engine.History, log: o.Log, version: o.Version, wake: o.Wake,
 	}
-	s.preserver = &preserver{server: s.server, tendSoon: s.wakeKeepLog}
+	s.Scheduler.server = s.server
+	s.preserver = &preserver{server: s.server, tendSoon: s.Appender.wakeKeepLog}
 	s.keeper = setaside.NewKeeper(o.FS, s.preserver.yielded)
 	s.fs = s.keeper.Serving()
-	s.Jobs.server, s.loader.server = s.server, s.server
-	s.schedule, s.stepAt = core.New(clock.Read()), s.decide
-	s.saver = saver{scheduler: &s.scheduler, aux: s.loggedAux, lastTook: -1}
-	s.appender = appender{scheduler: &s.scheduler, past: past{server: s.server, started: time.Now().Unix()}}
+	s.Scheduler.Jobs.server, s.loader.server = s.server, s.server
+	s.Scheduler.schedule, s.Scheduler.stepAt = core.New(clock.Read()), s.decide
+	s.Saver = Saver{Scheduler: &s.Scheduler, aux: s.Appender.loggedAux, lastTook: -1}
+	s.Appender = Appender{Scheduler: &s.Scheduler, past: past{server: s.server, started: time.Now().Unix()}}
 	s.loader.beginLoading(0, false)
-	s.openLog()
+	s.Appender.openLog()
 	s.watchConfig()
 	engine.Register[persistence.SetAsideFiles](s.engine, s.preserver)
-	engine.Register[persistence.History](s.engine, &s.appender)
+	engine.Register[persistence.History](s.engine, &s.Appender)
 }
 
 // FS returns the file system on which kept files give way when the disk is full.
@@ -64,37 +66,38 @@ func (s *Storage) FS() vfs.FS { return s.fs }
 
 // watchConfig registers what a CONFIG SET does beyond changing the value.
 func (s *Storage) watchConfig() {
-	c, log := s.config, s.aof
+	c, log := s.config, s.Appender.aof
 	s.setKeyDelays()
 	c.OnChange(func() error { s.setKeyDelays(); return nil }, "key-load-delay", "rdb-key-save-delay")
-	c.OnChange(func() error { s.step(core.Changed{}); return nil }, "save", "stop-writes-on-bgsave-error",
+	c.OnChange(func() error { s.Scheduler.step(core.Changed{}); return nil }, "save", "stop-writes-on-bgsave-error",
 		"extended-redis-compatibility")
-	c.OnChange(func() error { return s.setAppendonly(c.Appendonly) }, "appendonly")
-	c.OnChange(func() error { s.setAppendfsync(); return nil }, "appendfsync")
+	c.OnChange(func() error { return s.Appender.setAppendonly(c.Appendonly) }, "appendonly")
+	c.OnChange(func() error { s.Appender.setAppendfsync(); return nil }, "appendfsync")
 	c.OnChange(func() error {
 		log.SetTimestamps(c.AofTimestampEnabled)
-		s.resumePast()
+		s.Appender.resumePast()
 		return nil
 	}, "aof-timestamp-enabled")
-	c.OnChange(s.setAutoGC, "aof-disable-auto-gc")
-	c.OnChange(func() error { s.wakeKeepLog(); return nil }, "aof-keep-replaced-seconds", "kept-max-bytes", "set-aside")
+	c.OnChange(s.Appender.setAutoGC, "aof-disable-auto-gc")
+	c.OnChange(func() error { s.Appender.wakeKeepLog(); return nil }, "aof-keep-replaced-seconds",
+		"kept-max-bytes", "set-aside")
 }
 
 func (s *Storage) setKeyDelays() {
 	s.loader.keyDelay.Store(s.config.KeyLoadDelay)
-	s.Jobs.keyDelay.Store(s.config.RdbKeySaveDelay)
+	s.Scheduler.Jobs.keyDelay.Store(s.config.RdbKeySaveDelay)
 }
 
 // Persistence returns the fields of INFO persistence.
 func (s *Storage) Persistence() engine.Persistence {
-	v := &s.saver
-	j := &s.Jobs
-	f := &s.schedule.File
+	v := &s.Saver
+	j := &s.Scheduler.Jobs
+	f := &s.Scheduler.schedule.File
 	p := engine.Persistence{
-		SaveRunning: s.Running(Save, Sync), Saves: v.counted, LastSave: f.LastSave.Seconds(), LastSaveOK: !f.Failed,
+		SaveRunning: s.Scheduler.Running(Save, Sync), Saves: v.counted, LastSave: f.LastSave.Seconds(), LastSaveOK: !f.Failed,
 		LastSaveTime: v.lastTook, SaveTime: -1, LastOldBytes: v.lastOld,
 		Snapshots: j.count, LatestStall: j.latestStall.Microseconds(), OldBytesPeak: j.oldBytesPeak,
-		AOF: s.aofState(), SetAside: s.preserver.reportSetAside(),
+		AOF: s.Appender.aofState(), SetAside: s.preserver.reportSetAside(),
 	}
 	if p.SaveRunning {
 		p.SaveTime = max(s.engine.Now().SecondsSince(v.startedAt), 0)
@@ -112,11 +115,11 @@ func (s *Storage) Persistence() engine.Persistence {
 
 // ResetStats clears the counters of INFO persistence that CONFIG RESETSTAT resets.
 func (s *Storage) ResetStats() {
-	s.counted = 0
-	s.rewrites = 0
-	s.Jobs.count = 0
-	s.Jobs.latestStall = 0
-	s.aof.ResetStats()
+	s.Saver.counted = 0
+	s.Appender.rewrites = 0
+	s.Scheduler.Jobs.count = 0
+	s.Scheduler.Jobs.latestStall = 0
+	s.Appender.aof.ResetStats()
 }
 
 // Dispensable returns how many bytes of replaced AOFs the server would delete for a write that finds the disk full.

@@ -174,7 +174,7 @@ func (v *values) add(from *store.Store, key dbKey) bool {
 // backlog, and through restarts. It returns nil if the AOF does not tell.
 func (r *replacement) loggedTail() []byte {
 	s, manifest := r.s, ""
-	s.Hold(func() { manifest = path.Join(s.folder, s.config.Appendfilename+".manifest") })
+	s.Hold(func() { manifest = path.Join(s.Appender.folder, s.config.Appendfilename+".manifest") })
 	archive, err := aof.OpenArchive(s.fs, manifest)
 	if err != nil {
 		return nil

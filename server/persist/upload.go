@@ -403,7 +403,7 @@ func (u *Uploads) run(_ context.Context, up *upload, size int64) {
 		s.announce(observe.SpareLoadBegins, nil)
 	})
 	committed := false
-	defer s.Locked(func() {
+	defer s.Appender.Locked(func() {
 		if !committed {
 			s.announce(observe.SpareLoadEnded, ErrUnwanted)
 		}
@@ -435,7 +435,7 @@ func (u *Uploads) run(_ context.Context, up *upload, size int64) {
 	select {
 	case <-up.ended:
 	case <-up.commit:
-		s.Locked(func() {
+		s.Appender.Locked(func() {
 			var consent permit
 			if consent, committed = u.admit(up, successor{evidence: loadedBeside, lineage: descends}); committed {
 				u.exchange(consent, spare)
@@ -501,15 +501,15 @@ func (u *Uploads) LoadFile(name string) error {
 func (u *Uploads) leaveHistory() {
 	s, e := u.s, u.s.engine
 	if e.Effects.AOF() != nil {
-		last := s.position()
+		last := s.Appender.position()
 		// The AOF will miss all later writes, so the last position recorded in it must not carry the data id, by which strict
 		// mode would take it for complete.
 		last.Data = ""
-		s.aof.Mark(last)
+		s.Appender.aof.Mark(last)
 	}
-	s.stopLog()
-	s.past.restored = true
-	s.Jobs.Abort(ErrUnwanted)
+	s.Appender.stopLog()
+	s.Appender.past.restored = true
+	s.Scheduler.Jobs.Abort(ErrUnwanted)
 	u.dropReplicas()
 	s.history.Outgrow()
 	u.history = s.history.ID()
@@ -526,12 +526,12 @@ func (u *Uploads) persistAnew() {
 	// These quirks describe the file's writer, which sends no replication stream after an upload.
 	u.s.engine.FromRedis, u.s.engine.BareFlushes = false, false
 	s := u.s
-	s.Jobs.bornEmpty, s.Jobs.unplaced = false, 0
-	s.RestartLog()
+	s.Scheduler.Jobs.bornEmpty, s.Scheduler.Jobs.unplaced = false, 0
+	s.Appender.RestartLog()
 	// Replace the old RDB file soon: if the server restarted from it, replicas could not tell that its data is older than
 	// theirs.
 	if len(s.config.Save) > 0 {
-		_, _ = s.BackgroundSave(engine.SaveSchedule, false) // A failure is logged, and the save points try again.
+		_, _ = s.Saver.BackgroundSave(engine.SaveSchedule, false) // A failure is logged, and the save points try again.
 	}
 }
 

@@ -21,7 +21,7 @@ func (u *Uploads) Stage(cl *session.Client, size int64) error { return u.start(c
 func (u *Uploads) runStaged(ctx context.Context, up *upload, size int64) {
 	s := u.s
 	temp := copyFile{fs: s.fs, syncBytes: receivedSync}
-	s.Hold(func() { temp.temp = s.Jobs.tempFile("rdb") })
+	s.Hold(func() { temp.temp = s.Scheduler.Jobs.tempFile("rdb") })
 	next := successor{lineage: descends}
 	f, err := temp.receive(&partReader{up: up})
 	if err == nil {
@@ -63,7 +63,7 @@ func (l *stagedLoad) run(ctx context.Context, next successor, f vfs.File, size i
 	defer cancel()
 	l.cancel = cancel
 	var o snapshot.LoadOptions
-	s.Locked(func() {
+	s.Appender.Locked(func() {
 		if l.consent, l.running = l.u.admit(l.up, next); l.running {
 			l.begin(size)
 		}
@@ -78,7 +78,7 @@ func (l *stagedLoad) run(ctx context.Context, next successor, f vfs.File, size i
 	if ctx.Err() != nil { // A stopping server must stay in the loading state, or it would save partial data.
 		return
 	}
-	s.Locked(func() { l.end(loaded, err) })
+	s.Appender.Locked(func() { l.end(loaded, err) })
 }
 
 func (l *stagedLoad) begin(size int64) {
@@ -146,10 +146,10 @@ func (l *stagedLoad) fail(why error) {
 	if s.strict() {
 		s.history.Void()
 	}
-	s.Jobs.bornEmpty = true
+	s.Scheduler.Jobs.bornEmpty = true
 	s.loader.endLoading()
 	s.announce(observe.LoadEnded, why)
-	s.RestartLog()
+	s.Appender.RestartLog()
 	l.u.end(l.up, why)
 	s.log.Error().Err(why).Msg("LOADRDB has failed after the old data was dropped, so the server is empty")
 }

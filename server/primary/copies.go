@@ -51,7 +51,7 @@ func (p *Primary) start(s core.Start) {
 	s.Copy.Offset = p.history.Offset()
 	var err error
 	if s.Copy.ByFile {
-		err = p.Storage.SaveFor(s.Copy.Codec, func(err error) { p.made(s.Copy, err) })
+		err = p.Storage.Saver.SaveFor(s.Copy.Codec, func(err error) { p.made(s.Copy, err) })
 	} else if err = p.startTransfer(s); err != nil {
 		p.Log.Warn().Err(err).Msg("Can't save in background")
 	}
@@ -81,7 +81,7 @@ func (p *Primary) startTransfer(s core.Start) (err error) {
 		f := shellOf(member)
 		f.transfer, f.piece = t, t.Read(f.conn.Pull)
 	}
-	o := p.Storage.Jobs.Options(t, s.Copy.Version, false)
+	o := p.Storage.Scheduler.Jobs.Options(t, s.Copy.Version, false)
 	o.CompressWith(s.Copy.Codec)
 	if s.Copy.NoFunctions {
 		o.Functions = nil
@@ -90,7 +90,7 @@ func (p *Primary) startTransfer(s core.Start) (err error) {
 	if s.Copy.NoData {
 		// No one waits for this goroutine. It ends once the replicas have taken the snapshot, or are gone.
 		go p.writeHead(s.Copy, t, o)
-	} else if t.job, err = p.Storage.Jobs.Start(persist.Sync, o, done); err != nil {
+	} else if t.job, err = p.Storage.Scheduler.Jobs.Start(persist.Sync, o, done); err != nil {
 		for _, member := range s.Group {
 			shellOf(member).endCopy()
 		}
@@ -118,7 +118,7 @@ func (p *Primary) writeHead(c *core.Copy, t *transfer, o snapshot.Options) {
 		err = w.End()
 	}
 	err = t.Finish(err)
-	p.Storage.Locked(func() { p.made(c, err) })
+	p.Storage.Appender.Locked(func() { p.made(c, err) })
 }
 
 // await tells a replica that its full sync has begun, and retains the stream for it from the snapshot's offset on.
@@ -143,7 +143,7 @@ func (p *Primary) await(f *follower, c *core.Copy) {
 // abort cancels the snapshot c.
 func (p *Primary) abort(c *core.Copy) {
 	if c.ByFile {
-		p.Storage.Jobs.Abort(persist.ErrUnwanted, persist.Save)
+		p.Storage.Scheduler.Jobs.Abort(persist.ErrUnwanted, persist.Save)
 		return
 	}
 	t := p.copies[c]

@@ -114,7 +114,7 @@ func (p *Primary) Feed(nowMs clock.Instant, quiet bool) (nextMs clock.Instant) {
 			p.outOfBand.Age()
 		}
 	}
-	if n := p.Storage.Jobs.Ended(); n != p.ended {
+	if n := p.Storage.Scheduler.Jobs.Ended(); n != p.ended {
 		p.ended = n
 		p.step(core.Idle{})
 	}
@@ -130,7 +130,7 @@ func (p *Primary) Feed(nowMs clock.Instant, quiet bool) (nextMs clock.Instant) {
 	}
 	h.Trim()
 	p.lookAfterCopies()
-	if at := p.Storage.Durable(); at != p.inFile {
+	if at := p.Storage.Appender.Durable(); at != p.inFile {
 		p.inFile, p.progress = at, true
 	}
 	if p.progress {
@@ -196,7 +196,8 @@ func (p *Primary) world() core.World {
 	e := p.Engine
 	s := p.Storage
 	w := core.World{
-		Saving: s.Running(persist.Save), Copying: s.Running(persist.Sync), Busy: s.Running() || e.Busy(),
+		Saving: s.Scheduler.Running(persist.Save), Copying: s.Scheduler.Running(persist.Sync),
+		Busy:    s.Scheduler.Running() || e.Busy(),
 		Replica: e.States.Any(state.Replica), Loading: s.Loading(),
 		LacksSpare: p.LacksSpare(), MayOverlap: s.SnapshotsMayOverlap() && !e.Busy(),
 		Keys: s.Keys(), Bytes: int64(e.Store.Used()), SlowSave: c.RdbKeySaveDelay != 0,

@@ -34,7 +34,7 @@ type gathered struct {
 // avoids waking an event loop, and may defer the AOF write.
 func (f *primaryLink) batch(do func() error) error {
 	r, g := f.r, &f.gathered
-	r.Storage.Lock(false)
+	r.Storage.Appender.Lock(false)
 	start := r.Engine.Front.Monotonic()
 	gathers := r.Config.Appendfsync != configs.FsyncAlways && r.Config.MinSyncReplicas == 0 || f.catchUp != nil
 	g.unwritten.Store(gathers) // Set before do advances the offset, which another goroutine may acknowledge at once.
@@ -46,14 +46,14 @@ func (f *primaryLink) batch(do func() error) error {
 	g.work += r.Engine.Front.Duration(start)
 	if err != nil || g.work >= unseenWorkMax {
 		g.offset, g.work = offset, 0
-		r.Storage.Unlock()
+		r.Storage.Appender.Unlock()
 		return err
 	}
 	r.EndBatch()
-	r.Storage.Release()
+	r.Storage.Appender.Release()
 	if !gathers || offset-g.offset >= gatheredBytesMax {
 		g.offset = offset
-		r.Storage.CommitQuietly()
+		r.Storage.Appender.CommitQuietly()
 	}
 	return nil
 }
@@ -62,7 +62,7 @@ func (f *primaryLink) batch(do func() error) error {
 // on any goroutine.
 func (f *primaryLink) durable() int64 {
 	if f.gathered.unwritten.Load() {
-		f.r.Storage.Commit()
+		f.r.Storage.Appender.Commit()
 	}
-	return f.r.Storage.Synced()
+	return f.r.Storage.Appender.Synced()
 }

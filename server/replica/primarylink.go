@@ -185,7 +185,7 @@ var errReplaced = errors.New("the server follows another primary now")
 
 // locked runs do under the engine lock. It returns errReplaced instead if the server no longer follows this primary.
 func (f *primaryLink) locked(do func() error) (err error) {
-	f.r.Storage.Locked(func() {
+	f.r.Storage.Appender.Locked(func() {
 		if f.r.primary != f {
 			err = errReplaced
 			return

@@ -285,7 +285,7 @@ func (r *Replica) Relapses() bool { return r.primary != nil && r.primary.core.Re
 // Unlogged reports whether the server follows a stream of which strict mode lets it acknowledge nothing, because its
 // AOF is still waiting for its first base file.
 func (r *Replica) Unlogged() bool {
-	return r.primary != nil && r.primary.client != nil && r.Storage.KeepsAll() && r.Storage.Durable() < 0
+	return r.primary != nil && r.primary.client != nil && r.Storage.KeepsAll() && r.Storage.Appender.Durable() < 0
 }
 
 // Link returns the status of the link to the primary, for INFO and ROLE. It returns nil on a primary.

@@ -192,7 +192,7 @@ func (f *primaryLink) syncAck() syncAck {
 	}
 	v := syncAck{offset: f.r.history.Offset(), synced: f.r.Storage.KeepsAll()}
 	v.run, v.lease = f.r.Strict.Grant(f.link)
-	if v.synced && f.r.Storage.Durable() < 0 { // The AOF is still waiting for its first base file.
+	if v.synced && f.r.Storage.Appender.Durable() < 0 { // The AOF is still waiting for its first base file.
 		v.offset = 0
 	}
 	return v
@@ -203,7 +203,7 @@ func (f *primaryLink) sendSyncAck(l *link.Link, v syncAck) error {
 	if v.run == "" {
 		return nil
 	}
-	if v.synced && f.r.Storage.Synced() < v.offset {
+	if v.synced && f.r.Storage.Appender.Synced() < v.offset {
 		v.offset = 0
 	}
 	return l.SendSyncAck(v.run, v.offset, v.lease)

@@ -25,7 +25,7 @@ func (m *Mode) onDisk() (offset int64, counts bool) {
 	if !m.on || m.following() || m.verdict != core.Serve || m.unsynced > 0 {
 		return 0, false
 	}
-	return m.Storage.Vouched()
+	return m.Storage.Appender.Vouched()
 }
 
 // SendsAhead reports whether the stream should leave before an event loop waits for the disk.
@@ -50,7 +50,7 @@ func (m *Mode) GuardsDisk() bool {
 // insists, the record also goes once it could not survive a power cut anyway. No timer is needed, since each completed
 // fsync triggers a batch.
 func (m *Mode) sendSynced() {
-	durable := m.Storage.Durable()
+	durable := m.Storage.Appender.Durable()
 	insists := m.insists && m.Config.Appendonly && m.rules.State() == syncset.Leading
 	awaitsDisk := insists || m.Storage.KeepsAll() && durable >= 0
 	if pending := awaitsDisk && durable < m.unsynced; !pending || m.following() {
@@ -61,20 +61,20 @@ func (m *Mode) sendSynced() {
 
 // canSync reports whether an fsync can be expected to succeed.
 func (m *Mode) canSync() bool {
-	return m.Storage.Durable() >= 0 && m.Engine.Illness() != outlook.AOFFails
+	return m.Storage.Appender.Durable() >= 0 && m.Engine.Illness() != outlook.AOFFails
 }
 
 // readDisk tells a server that runs alone how far its disk has the stream.
 func (m *Mode) readDisk() {
 	if m.rules.IsAlone() {
-		m.rules.Synced(m.Storage.Durable())
+		m.rules.Synced(m.Storage.Appender.Durable())
 	}
 }
 
 // requestSync asks for the fsync that replies or a withheld record wait for, and that appendfsync may put off.
 func (m *Mode) requestSync() {
 	if m.rules.IsAlone() || m.insists && m.unsynced > 0 {
-		m.Storage.SyncStream()
+		m.Storage.Appender.SyncStream()
 		m.readDisk() // What only the stream gets, such as a published message, needs no fsync.
 		m.commit()
 	}

@@ -341,7 +341,7 @@ func (m *Mode) lead() (wait time.Duration) {
 	}
 	insists := m.Config.Appendonly && m.rules.SyncsRecord(m.data())
 	withholds := insists || m.Storage.KeepsAll()
-	if m.rules.State() != syncset.Leading && withholds && m.Storage.Durable() < 0 {
+	if m.rules.State() != syncset.Leading && withholds && m.Storage.Appender.Durable() < 0 {
 		return 0 // The AOF has no base file yet, so a restart would load older files that lack the in-sync set's record.
 	}
 	if insists && m.rules.IsAlone() && !m.canSync() {

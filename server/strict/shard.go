@@ -25,7 +25,7 @@ func (m *Mode) Synced() (offset int64, laggard string) {
 	for i, member := range m.history.Record().Members {
 		onDisk := int64(0)
 		if i == 0 {
-			onDisk = max(m.Storage.Durable(), 0)
+			onDisk = max(m.Storage.Appender.Durable(), 0)
 		}
 		for _, cl := range m.Engine.Repl.Replicas() {
 			if cl.Replica.Run == member.Run {

@@ -36,7 +36,7 @@ func (s *Shard) ask(q *slotmap.Question) {
 		if s.Context.Err() != nil {
 			return
 		}
-		s.Storage.Locked(func() {
+		s.Storage.Appender.Locked(func() {
 			if err != nil {
 				s.failed(q, err)
 			} else {

@@ -183,7 +183,7 @@ func (s *Shard) Step(nowMs clock.Instant) (nextMs clock.Instant) {
 	}
 	if s.syncOwed {
 		s.syncOwed = false
-		s.Storage.InsistOnSync()
+		s.Storage.Appender.InsistOnSync()
 	}
 	if nowMs >= s.meetMs {
 		s.meetMs = nowMs + core.TickMs

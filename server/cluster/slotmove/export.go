@@ -111,7 +111,7 @@ func (x *export) reportLag() {
 
 // beginSnapshot starts a snapshot of the job's slots. Later writes to them are queued, and sent after the snapshot.
 func (x *export) beginSnapshot() {
-	jobs := &x.m.Storage.Jobs
+	jobs := &x.m.Storage.Scheduler.Jobs
 	r, w := io.Pipe()
 	o := jobs.Options(pipeTarget{w}, rdb.V80, false)
 	o.Slots = x.job.Slots

@@ -32,7 +32,7 @@ const (
 
 // locked runs f under the engine lock, unless the job has closed its connection.
 func (l *link) locked(f func()) {
-	l.m.Storage.Locked(func() {
+	l.m.Storage.Appender.Locked(func() {
 		if l.ctx.Err() == nil {
 			f()
 		}
