@@ -25,8 +25,8 @@ func newStagedShards(t *testing.T) *stagedShards {
 		e, w := staged(t, name, nil, nothingMore)
 		e.advance(time.Second)
 		w.fleet.Primary.AOF = true
-		w.owner.Primary = &insync.Server{Answers: true}
-		w.owner.Primary.Report.Leased = true
+		w.owner.Situation.Primary = &insync.Server{Answers: true}
+		w.owner.Situation.Primary.Report.Leased = true
 		w.diagnosis.hasOwnObstacle = false
 		account := &w.fleet.Primary.Profile.Shard
 		*account = observe.Shard{State: "shard", Cluster: "s", ID: name, Ranges: ranges, Owned: 8192, KnownShards: 2}
@@ -60,7 +60,7 @@ func TestClusterWarnsOfWhatLasts(t *testing.T) {
 		{"slots-superseded", ": two;", func(s shard) { s.Superseded = 1 }},
 		// The slots that an unserved shard last reported must be ignored.
 		{"shard-unserved", ": two;", func(s shard) {
-			s.watch.owner.Primary.Answers = false
+			s.watch.owner.Situation.Primary.Answers = false
 			s.Ranges = "8000-9000"
 		}},
 		{"shard-unprotected", ": two;", func(s shard) { s.watch.diagnosis.hasOwnObstacle = true }},

@@ -97,7 +97,7 @@ func TestACopysSetDoesNotCountBeforeItsHellos(t *testing.T) {
 			Number: syncset.Number{Round: 1, Count: 1}, Members: []syncset.Member{{Address: serverA, Run: "a", Data: "a"}},
 		}
 		e.advance(time.Second)
-		if w.owner.Outbid() != counts {
+		if w.owner.Situation.Outbid() != counts {
 			t.Errorf("the set with %s counts: %t", fellow, !counts)
 		}
 	}

@@ -121,16 +121,16 @@ func (d *diagnosis) mistakes() (list []warning.Warning) {
 	if f.Standing.DiskSlow && f.Standing.InContact {
 		list = append(list, warning.DiskSlow.With())
 	}
-	if w := d.owner.Divergence(); w.Found() {
+	if w := d.owner.Situation.Divergence(); w.Found() {
 		list = append(list, w)
 	}
-	if w := d.owner.Alone(); w.Found() {
+	if w := d.owner.Situation.Alone(); w.Found() {
 		list = append(list, w)
 	}
-	if w := cmp.Or(d.owner.Unready(), d.owner.Slow()); w.Found() {
+	if w := cmp.Or(d.owner.Unready(), d.owner.Situation.Slow()); w.Found() {
 		list = append(list, w)
 	}
-	if f.AgreedLevel < ledger.LevelAlone && d.owner.WantsAlone() {
+	if f.AgreedLevel < ledger.LevelAlone && d.owner.Situation.WantsAlone() {
 		if w := d.registration.registry.unsupported("sync-serve-alone", ledger.LevelAlone); w.Found() {
 			list = append(list, w)
 		}

@@ -171,7 +171,7 @@ func (c forecast) zoneOfCopies() []string {
 		return nil
 	}
 	for _, s := range f.Replicas {
-		inSync := s.LinkUp && (!c.owner.Promised() || c.owner.Exclusion(s) == "")
+		inSync := s.LinkUp && (!c.owner.Situation.Promised() || c.owner.Exclusion(s) == "")
 		if present(s) && inSync && s.Priority != 0 && s.Profile.Zone != zone {
 			return nil
 		}

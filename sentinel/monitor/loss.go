@@ -77,7 +77,7 @@ func (l losses) ofMachine(s *observe.Server) warning.Warning {
 	if !lost(l.fleet.Primary) {
 		decision = rollcall.NewSet
 	}
-	if w := l.outage(lost); w.Found() || decision == rollcall.NewSet && !l.owner.Promised() {
+	if w := l.outage(lost); w.Found() || decision == rollcall.NewSet && !l.owner.Situation.Promised() {
 		return w
 	}
 	return l.lacksSentinels(func(id string) bool { return hasMachines && l.isOn(l.hostOf(id, s), s) }, decision)

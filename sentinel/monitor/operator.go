@@ -77,8 +77,8 @@ func (m *Monitor) with(name string, change func(*watch) error) error {
 }
 
 func (w *watch) refreshReports() error {
-	for n := range w.owner.Servers {
-		w.owner.Observed(&w.owner.Servers[n]).RefreshReport()
+	for n := range w.owner.Situation.Servers {
+		w.owner.Observed(&w.owner.Situation.Servers[n]).RefreshReport()
 	}
 	w.fleet.Timer.Touch()
 	return nil

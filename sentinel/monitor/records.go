@@ -215,20 +215,20 @@ func (w *watch) addSet(r *record) {
 	}
 	if o.Leased() {
 		lease = "held"
-	} else if !o.Primary.Answers {
+	} else if !o.Situation.Primary.Answers {
 		lease = "unknown"
 	}
-	r.number("min-sync-replicas", int64(o.Primary.Report.Min))
-	r.text("sync-set", o.Agreed.Set.Number.String())
-	members := ledger.Addresses(o.Agreed.Set)
-	for i, m := range o.Agreed.Set.Members {
+	r.number("min-sync-replicas", int64(o.Situation.Primary.Report.Min))
+	r.text("sync-set", o.Situation.Agreed.Set.Number.String())
+	members := ledger.Addresses(o.Situation.Agreed.Set)
+	for i, m := range o.Situation.Agreed.Set.Members {
 		if a, ok := ledger.AddrOf(m); ok && w.fleet.Shown(a) != a {
 			members[i] = w.fleet.Shown(a).String()
 		}
 	}
 	r.text("sync-members", strings.Join(members, ","))
 	r.text("sync-lease", lease)
-	if o.MayServeAlone() {
+	if o.Situation.MayServeAlone() {
 		r.text("sync-serve-alone", "yes")
 	}
 	if set := w.setUpdater.ShrinksTo(); !set.IsZero() {

@@ -113,8 +113,8 @@ func (r request) startFailover(ev StartFailover, rehearsed bool) {
 	}
 	choice := r.chooser.Choose(0, ev.Force).Only(ev.Target)
 	obstacle := r.owner.Obstacle().Kind
-	choosesData := len(r.owner.Diverged()) > 0 || obstacle == warning.SyncDamaged || obstacle == warning.SyncUnfit ||
-		obstacle == warning.SyncLoneLost
+	choosesData := len(r.owner.Situation.Diverged()) > 0 || obstacle == warning.SyncDamaged ||
+		obstacle == warning.SyncUnfit || obstacle == warning.SyncLoneLost
 	rehearse := func() {
 		r.rehearsal.Await(failover.RequestRehearsalMax, func() { r.then(func() { r.startFailover(ev, true) })(nil) })
 	}
@@ -135,7 +135,7 @@ func (r request) startFailover(ev StartFailover, rehearsed bool) {
 		rehearse() // A dry run reads INFO again. A replica may have become fit since the last, as by finishing a sync.
 	case targeted && choice.Best == nil:
 		r.answer(ErrNoGoodReplica, warning.UnfitTarget.With(ev.Target.String(), choice.Unfit).String())
-	case ev.Force && (r.owner.Promised() || r.owner.NeedsChoice()) && choice.Best == nil:
+	case ev.Force && (r.owner.Situation.Promised() || r.owner.NeedsChoice()) && choice.Best == nil:
 		r.forceClaim(ledger.Addr{})
 	case choice.Best == nil:
 		r.answer(ErrNoGoodReplica, cmp.Or(r.owner.Obstacle(), r.chooser.Obstacle()).String())
@@ -194,7 +194,7 @@ func (r request) forceClaim(target ledger.Addr) {
 		return
 	}
 	r.fleet.Propose(func(err error) {
-		agreed := r.owner.Agreed
+		agreed := r.owner.Situation.Agreed
 		taken := agreed.Claim != nil && agreed.Claim.Forced || agreed.Claim == nil && !agreed.InForce()
 		if taken && err == nil {
 			r.driver.FinishForce(record)

@@ -41,7 +41,7 @@ func (w *watch) adoptResumed() {
 	}
 	survivor := f.Primary
 	neverAnswered := survivor.InfoAt == 0 && w.registration.asked(survivor)
-	isAway := !o.Primary.Answers && (survivor.Down() || survivor.Loading || neverAnswered)
+	isAway := !o.Situation.Primary.Answers && (survivor.Down() || survivor.Loading || neverAnswered)
 	// Another fleet may have taken the addresses of the lost machines.
 	namesLeader := func(p *observe.Peer) bool {
 		isOurs := p.Member() || f.Agreed.Watches(p.ID)

@@ -209,7 +209,7 @@ func (m *Monitor) Readiness() *outlook.Readiness {
 // Refreshed reports whether a FAILOVER FORCE that arrived at the time since has no reason to wait for more reports.
 func (m *Monitor) Refreshed(name string, since time.Duration) bool {
 	w := m.watches[name]
-	return w == nil || w.fleet.Failover() != nil || w.owner.IsKnownSince(since)
+	return w == nil || w.fleet.Failover() != nil || w.owner.Situation.IsKnownSince(since)
 }
 
 // Settled reports whether a newly formed group is ready for FAILOVER FORCE on the named primary. The group must list
@@ -218,7 +218,7 @@ func (m *Monitor) Refreshed(name string, since time.Duration) bool {
 func (m *Monitor) Settled(name string) bool {
 	settled, _ := view(m, name, func(w *watch) bool {
 		f, o := w.fleet, w.owner
-		claiming := o.Promised() && !o.Owns() && !o.Obstacle().Found()
+		claiming := o.Situation.Promised() && !o.Situation.Owns() && !o.Obstacle().Found()
 		return f.Standing.InContact && f.Agreed != nil && f.AgreedLevel >= 2 && !claiming
 	})
 	return settled

@@ -110,7 +110,7 @@ func (w *watch) run() {
 	if f.AgreedLevel < ledger.LevelStrict && w.owner.Active {
 		w.registration.registry.upgradeTo(ledger.LevelStrict)
 	}
-	if f.AgreedLevel < ledger.LevelAlone && w.owner.WantsAlone() {
+	if f.AgreedLevel < ledger.LevelAlone && w.owner.Situation.WantsAlone() {
 		w.registration.registry.upgradeTo(ledger.LevelAlone)
 	}
 	if f.AgreedLevel < ledger.LevelControl && f.Config.Budget.Failovers != 0 {
@@ -200,7 +200,7 @@ func (w *watch) challenges(s classify.Server) bool {
 func (w *watch) applied(ch ledger.Change) {
 	f := w.fleet
 	before := w.fleet.Failover()
-	was := w.owner.Agreed
+	was := w.owner.Situation.Agreed
 	w.proposer.Changed()
 	w.pauses.Applied(ch)
 	f.Timer.Touch()

@@ -146,7 +146,7 @@ func (c *Chooser) choose(since time.Duration, force bool, delay time.Duration) (
 		c.ballot = append(c.ballot, entry{s, why})
 	}
 	choice.ballot = c.ballot
-	choice.strict = c.owner.Promised()
+	choice.strict = c.owner.Situation.Promised()
 	choice.Best = choice.pick()
 	if choice.Best == nil && (force || c.survey.RebornEmpty()) {
 		choice.admitted = incomplete
@@ -283,7 +283,7 @@ func (c *Chooser) unavailable(s *classify.Server, since time.Duration) string {
 		return disconnected
 	case f.Now-s.LastGood > 5*f.Timings.PingPeriod:
 		return silent
-	case s.Priority == 0 && (!s.Profile.Missed || c.owner.Promised()):
+	case s.Priority == 0 && (!s.Profile.Missed || c.owner.Situation.Promised()):
 		return "priority 0"
 	case s.InfoAt == 0, f.Now-s.InfoAt > infoAge, s.InfoAsked < since, s.Troubles[observe.AskingInfo].Found():
 		return staleInfo
@@ -296,7 +296,7 @@ func (c *Chooser) unavailable(s *classify.Server, since time.Duration) string {
 // exclude returns why the available replica s must not be promoted, or eligible. furthest is the highest known
 // replication offset, and delay is the time until the failover.
 func (c *Chooser) exclude(s *classify.Server, furthest uint64, force bool, delay time.Duration) string {
-	if c.owner.Promised() {
+	if c.owner.Situation.Promised() {
 		return c.owner.Exclusion(s.Server) // In strict mode only membership of the in-sync set counts.
 	}
 	f, outage := c.fleet, time.Duration(0)

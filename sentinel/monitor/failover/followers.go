@@ -74,7 +74,7 @@ func (d *Driver) reconfigure(fo *ledger.Failover) {
 		waiting := d.Stage(s.Server) == Untold && !s.Gone() && s.Identified() &&
 			!d.Judge.Owner.MayBeChosenElsewhere(s.Server)
 		// In strict mode the SetUpdater, which distributes in-sync sets, may already have told the server to follow.
-		gathered := d.Judge.Owner.Taken() && s.OrderedAt >= d.Judge.Owner.ChangedAt && s.OrderedAt != 0
+		gathered := d.Judge.Owner.Situation.Taken() && s.OrderedAt >= d.Judge.Owner.ChangedAt && s.OrderedAt != 0
 		if waiting && (gathered || hasTurn && order(s.Server, &p.Addr, fo.Epoch, nil)) {
 			d.advance(s, Sent, map[bool]string{false: "+slave-reconf-sent", true: "+slave-reconf-sent-be"}[timedOut])
 			running++

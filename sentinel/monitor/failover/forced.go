@@ -49,7 +49,7 @@ func (d *Driver) proposeChoice() {
 	j, f := d.Judge, d.Judge.Fleet
 	switch fo := f.Failover(); {
 	case f.Now >= d.choosesUntil || f.Agreed == nil:
-	case j.Owner.Agreed.Claim != nil:
+	case j.Owner.Situation.Agreed.Claim != nil:
 		d.choosesUntil = 0
 	case fo != nil && fo.State == ledger.Following:
 		d.choosesUntil = f.Now + forceLasts // The replicas may need a long full sync.

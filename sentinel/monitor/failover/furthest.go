@@ -30,17 +30,17 @@ const (
 func (d *Driver) detachMembers(fo *ledger.Failover) {
 	f, o := d.Judge.Fleet, d.Judge.Owner
 	mayHandOver := fo.Kind == ledger.Coordinated || fo.Kind == ledger.Manual && !f.Primary.Down()
-	if d.state.detached || mayHandOver || !o.Promised() || d.Judge.Chooser.Choose(0, false).Best == nil {
+	if d.state.detached || mayHandOver || !o.Situation.Promised() || d.Judge.Chooser.Choose(0, false).Best == nil {
 		return
 	}
 	d.state.detached = true
 	for _, s := range d.Judge.Survey.Replicas {
 		streaming := s.Follows && s.LinkUp && s.Up() && !s.Down()
-		if !streaming || o.Agreed.Set.Index(s.Report.Run) < 0 {
+		if !streaming || o.Situation.Agreed.Set.Index(s.Report.Run) < 0 {
 			continue
 		}
 		d.state.detaching++
-		s.Detach(o.Agreed.Set.Number, func() {
+		s.Detach(o.Situation.Agreed.Set.Number, func() {
 			if d.stillAt(fo) {
 				d.state.detaching--
 				f.FreshAfter = f.Now

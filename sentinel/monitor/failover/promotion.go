@@ -58,7 +58,7 @@ func (d *Driver) choose(fo *ledger.Failover) {
 	default:
 		f.Log(warning.NoSwitchover.With(why))
 	}
-	if next.Way == ledger.Promote && d.Judge.Owner.Promised() {
+	if next.Way == ledger.Promote && d.Judge.Owner.Situation.Promised() {
 		c = d.furthest(fo, c)
 	}
 	// Use the failover target's address exactly as requested, as the ledger requires. This sentinel may know the server by
@@ -107,7 +107,7 @@ func (d *Driver) promote(fo *ledger.Failover) {
 		d.abort(fo, "slave-timeout: "+s.Addr.String()+" "+cmp.Or(s.Troubles.First().String(), symptom))
 	}
 	// In strict mode the order to lead an in-sync set also promotes the server, even if it refuses the usual transaction.
-	leadsAnyway := d.state.refusal != "" && fo.Way == ledger.Promote && d.Judge.Owner.Leads()
+	leadsAnyway := d.state.refusal != "" && fo.Way == ledger.Promote && d.Judge.Owner.Situation.Leads()
 	switch {
 	case obeyed() && d.awaitsSubscribers(fo, s):
 	case obeyed(), leadsAnyway:

@@ -70,8 +70,8 @@ func (u *SetUpdater) Run() {
 	f.Timer.At(env.Beat(f.Now, observe.ReportPeriod))
 	u.hurry()
 	acts := f.Agreed != nil && f.Standing.InContact
-	for n := range o.Servers {
-		s := &o.Servers[n]
+	for n := range o.Situation.Servers {
+		s := &o.Situation.Servers[n]
 		order := u.question(s)
 		if acts {
 			order = u.orderFor(s)
@@ -100,7 +100,7 @@ func (u *SetUpdater) Run() {
 func (u *SetUpdater) hurry() {
 	f := u.Judge.Fleet
 	undecided := f.Agreed != nil && f.Agreed.Down == nil && !f.Tilted
-	if clientsWait := f.Current().Down() || u.Judge.Owner.HasSilentMember(); !undecided || !clientsWait {
+	if clientsWait := f.Current().Down() || u.Judge.Owner.Situation.HasSilentMember(); !undecided || !clientsWait {
 		u.urgentSince = 0
 		return
 	}
@@ -136,19 +136,20 @@ func (u *SetUpdater) turn(t *verdict.Turn, needed bool) bool {
 
 // orderFor returns the strict-mode order that s has yet to obey, or else a plain request for its report.
 func (u *SetUpdater) orderFor(s *insync.Server) syncset.Order {
-	o, x := u.Judge.Owner, u.Judge.Owner.Agreed.Set
+	o, x := u.Judge.Owner, u.Judge.Owner.Situation.Agreed.Set
 	switch {
-	case o.Chooses(s) && s.Report.TakesChoice:
-		return syncset.Order{Verb: syncset.Choose, Claim: o.Agreed.Claim.Number, Run: s.Report.Run}
-	case o.Asks(s):
-		return syncset.Order{Verb: syncset.Claim, Claim: o.Agreed.Claim.Number}
-	case s == o.Primary && o.Owns() && s.Report.Run == x.Primary().Run && x.Number.Above(s.Report.Last.Number):
+	case o.Situation.Chooses(s) && s.Report.TakesChoice:
+		return syncset.Order{Verb: syncset.Choose, Claim: o.Situation.Agreed.Claim.Number, Run: s.Report.Run}
+	case o.Situation.Asks(s):
+		return syncset.Order{Verb: syncset.Claim, Claim: o.Situation.Agreed.Claim.Number}
+	case s == o.Situation.Primary && o.Situation.Owns() && s.Report.Run == x.Primary().Run &&
+		x.Number.Above(s.Report.Last.Number):
 		if !members.MayStandAlone(o.Observed(s).Server) {
 			return syncset.Order{Verb: syncset.Lead, Set: x}
 		}
-	case o.MustRenew(s):
+	case o.Situation.MustRenew(s):
 		return syncset.Order{Verb: syncset.Renew, Run: s.Report.Run}
-	case o.MustYield(s) && !u.Judge.Fleet.Primary.Down():
+	case o.Situation.MustYield(s) && !u.Judge.Fleet.Primary.Down():
 		return syncset.Order{Verb: syncset.Yield, Stake: s.Report.Stake}
 	case u.waitsInVain(s):
 		return syncset.Order{Verb: syncset.Attach}
@@ -182,10 +183,10 @@ func (u *SetUpdater) question(s *insync.Server) syncset.Order {
 // advice returns what the health of the other servers means for s, or "" if it should act as Valkey does.
 func (u *SetUpdater) advice(s *insync.Server) syncset.Advice {
 	switch o := u.Judge.Owner; {
-	case s != o.Primary && o.Primary.Report.TakesAdvice && o.Observed(s).ShowsLife():
+	case s != o.Situation.Primary && o.Situation.Primary.Report.TakesAdvice && o.Observed(s).ShowsLife():
 		return syncset.Covered
-	case s != o.Primary:
-	case len(o.Diskless()) > 0:
+	case s != o.Situation.Primary:
+	case len(o.Situation.Diskless()) > 0:
 		return syncset.ReadOnly
 	case u.Judge.Covers():
 		return syncset.Covered
@@ -214,13 +215,13 @@ func (u *SetUpdater) hints(s *observe.Server) (lease, silence time.Duration) {
 func (u *SetUpdater) period(s *insync.Server) time.Duration {
 	f, o := u.Judge.Fleet, u.Judge.Owner
 	fo := u.Driver.Driving()
-	newcomer := o.Agreed.Set.Index(s.Report.Run) >= 0 && !o.Electable(s)
+	newcomer := o.Situation.Agreed.Set.Index(s.Report.Run) >= 0 && !o.Situation.Electable(s)
 	switch {
 	case fo != nil && fo.State == ledger.Promoting && fo.Way == ledger.Switchover && f.Same(s.Addr, fo.Candidate):
 		return candidatePeriod
 	case o.ChangedAt != 0 && f.Now < o.ChangedAt+stalledFor && (newcomer || !o.Leased()), u.waitsInVain(s):
 		return stalledPeriod
-	case s == o.Primary && s.Report.TakesSilence:
+	case s == o.Situation.Primary && s.Report.TakesSilence:
 		return min(timers.Poll(f.Config.Timers().Silence()), observe.ReportPeriod)
 	}
 	return observe.ReportPeriod
@@ -232,12 +233,12 @@ func (u *SetUpdater) period(s *insync.Server) time.Duration {
 // that is older than its data.
 func (u *SetUpdater) strays(s *observe.Server) bool {
 	f, o := u.Judge.Fleet, u.Judge.Owner
-	hasSet := o.Owns() && !o.Outbid() && o.Taken() && o.Primary.Answers
+	hasSet := o.Situation.Owns() && !o.Situation.Outbid() && o.Situation.Taken() && o.Situation.Primary.Answers
 	passedOver := f.Failover() == nil && o.IsPassedOver(s)
 	if !hasSet && !passedOver || !s.Reported() || o.MayBeChosenElsewhere(s) {
 		return false
 	}
-	primary, fo := o.Observed(o.Primary), f.Failover()
+	primary, fo := o.Observed(o.Situation.Primary), f.Failover()
 	follows := s.Role == observe.RoleReplica && f.Same(s.Upstream, primary.Addr)
 	handsOver := fo != nil && fo.Way == ledger.Switchover && f.Same(s.Addr, fo.From)
 	beingPromoted := fo != nil && fo.State == ledger.Promoting && f.Same(s.Addr, fo.Candidate)
@@ -247,7 +248,7 @@ func (u *SetUpdater) strays(s *observe.Server) bool {
 	}
 	class := u.Judge.Survey.Of(s)
 	useful := !o.Leased() && s.MinSync > 0 && !s.Hidden && !class.Attached && !class.Contested
-	needed := o.Agreed.Set.Index(s.Report.Run) >= 0 || useful || fo == nil && o.CouldJoin(s)
+	needed := o.Situation.Agreed.Set.Index(s.Report.Run) >= 0 || useful || fo == nil && o.CouldJoin(s)
 	return (needed || o.HasLostChoice(s)) && (s.OrderedAt == 0 || f.Timer.Due(s.OrderedAt+orderAgain))
 }
 
@@ -256,7 +257,7 @@ func (u *SetUpdater) strays(s *observe.Server) bool {
 // it a higher one.
 func (u *SetUpdater) gather(s *classify.Server) {
 	f := u.Judge.Fleet
-	if u.strays(s.Server) && order(s.Server, &u.Judge.Owner.Primary.Addr, max(f.AgreedEpoch, s.RoleEpoch), nil) {
+	if u.strays(s.Server) && order(s.Server, &u.Judge.Owner.Situation.Primary.Addr, max(f.AgreedEpoch, s.RoleEpoch), nil) {
 		s.OrderedAt = f.Now
 		s.Event(env.Notice, "+sync-follow", "")
 	}

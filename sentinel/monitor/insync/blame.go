@@ -16,17 +16,18 @@ import (
 // watchBlame updates IsPrimaryLate and DoubtsPrimary. A primary that blames its replica has to prove itself with a
 // fresh INFO, whose reply fills whole packets.
 func (o *Owner) watchBlame() {
-	o.IsPrimaryLate, o.DoubtsPrimary = false, false
-	if !o.MayServeAlone() {
+	v := &o.Situation
+	v.IsPrimaryLate, v.DoubtsPrimary = false, false
+	if !v.MayServeAlone() {
 		o.blamedAt = 0
 		return
 	}
-	primary := o.Observed(o.Primary)
+	primary := o.Observed(v.Primary)
 	leastLate, hasReplica := o.leastLateness()
 	// Any server is a little late now and then, so a replica that was later clears the primary.
 	lateness := primary.NetworkLateness()
-	o.IsPrimaryLate = hasReplica && lateness > 0 && lateness >= leastLate
-	if !o.HasSilentMember() {
+	v.IsPrimaryLate = hasReplica && lateness > 0 && lateness >= leastLate
+	if !v.HasSilentMember() {
 		o.blamedAt = 0
 		return
 	}
@@ -35,14 +36,15 @@ func (o *Owner) watchBlame() {
 	if isUnproven {
 		primary.Ask(0)
 	}
-	o.DoubtsPrimary = o.IsPrimaryLate || hasReplica && isUnproven
+	v.DoubtsPrimary = v.IsPrimaryLate || hasReplica && isUnproven
 }
 
 // leastLateness returns the lateness of the promptest replica that answers and could be promoted, if there is one.
 func (o *Owner) leastLateness() (least time.Duration, found bool) {
-	for n := range o.Servers {
-		s, replica := &o.Servers[n], o.observed[n]
-		if s == o.Primary || !o.Electable(s) || !s.Answers || !replica.Up() {
+	v := &o.Situation
+	for n := range v.Servers {
+		s, replica := &v.Servers[n], o.observed[n]
+		if s == v.Primary || !v.Electable(s) || !s.Answers || !replica.Up() {
 			continue
 		}
 		if lateness := replica.Lateness(); !found || lateness < least {
@@ -55,7 +57,7 @@ func (o *Owner) leastLateness() (least time.Duration, found bool) {
 // Shrinks returns the number of the in-sync set in r if that set leaves the current primary alone, and otherwise zero.
 func (o *Owner) Shrinks(r ledger.Record) (set syncset.Number) {
 	issue, ok := r.(*ledger.Issue)
-	if !ok || !issue.Set.IsOfOne() || o.Agreed.Set.IsOfOne() || !o.Leads() {
+	if !ok || !issue.Set.IsOfOne() || o.Situation.Agreed.Set.IsOfOne() || !o.Situation.Leads() {
 		return set
 	}
 	return issue.Set.Number

@@ -15,7 +15,8 @@ import (
 
 // MayChoose reports whether the fleet has left strict mode, and has a primary that serves without it.
 func (o *Owner) MayChoose() bool {
-	if !o.isReleased(o.Agreed.Set.Number) || o.Promised() {
+	v := &o.Situation
+	if !v.isReleased(v.Agreed.Set.Number) || v.Promised() {
 		return false
 	}
 	p := o.fleet.Current()
@@ -25,18 +26,19 @@ func (o *Owner) MayChoose() bool {
 // NeedsChoice reports whether FORCE should confirm the primary, because servers or an earlier group may have missed the
 // end of strict mode.
 func (o *Owner) NeedsChoice() bool {
-	return o.MayChoose() && (o.Active || o.Agreed.Set.Number.Group != o.groupID())
+	return o.MayChoose() && (o.Active || o.Situation.Agreed.Set.Number.Group != o.groupID())
 }
 
 // Choice returns the claim by which an operator keeps the primary's data. It requires [Owner.MayChoose].
 func (o *Owner) Choice() *ledger.Claim {
+	v := &o.Situation
 	p := o.fleet.Current()
 	run := p.RunID
 	if p.Reported() {
 		run = cmp.Or(p.Report.Run, run)
 	}
-	return &ledger.Claim{Ref: o.fleet.Agreed.Ref, After: o.Agreed.Top(), Canvass: ledger.Canvass{
-		Number: syncset.Number{Round: o.nextRound(true), Group: o.groupID()}, Base: o.Agreed.Set.Number,
+	return &ledger.Claim{Ref: o.fleet.Agreed.Ref, After: v.Agreed.Top(), Canvass: ledger.Canvass{
+		Number: syncset.Number{Round: v.nextRound(true), Group: o.groupID()}, Base: v.Agreed.Set.Number,
 		Incumbent: run, Asked: []ledger.Copy{{Addr: p.Addr, RunID: run}}, Forced: true,
 	}}
 }
@@ -56,18 +58,19 @@ func (s *Server) missesChoiceOf(other *syncset.Report) bool {
 // IsChosenElsewhere reports whether an operator has chosen the data of server while this group was cut off or down. It
 // must not be told to follow: it has left strict mode, so it would take any copy.
 func (o *Owner) IsChosenElsewhere(server *observe.Server) bool {
-	if !o.Promised() {
+	v := &o.Situation
+	if !v.Promised() {
 		return false
 	}
 	r := &server.Report
 	// The other group may just have switched the mode on again. An order would then only interrupt the service, also if
 	// this group has outbid that with data that misses the choice.
-	ours := &o.Primary.Report
+	ours := &v.Primary.Report
 	bypassed := ours.Ancestry.Bypasses(ours.Last.Number, r.Ancestry.Floor) &&
 		!ours.Ancestry.WasUnder(ours.Last.Number, r.Last.Number.Claim())
-	resumed := r.State == syncset.Leading && !r.Ancestry.Floor.IsZero() && r.Last.Number.Group != o.Group &&
-		(r.Last.Number == o.Newest().Number || bypassed)
-	return resumed || o.Primary.missesChoiceOf(r) || isChosenSource(r, &o.Primary.Report)
+	resumed := r.State == syncset.Leading && !r.Ancestry.Floor.IsZero() && r.Last.Number.Group != v.Group &&
+		(r.Last.Number == v.Newest().Number || bypassed)
+	return resumed || v.Primary.missesChoiceOf(r) || isChosenSource(r, &v.Primary.Report)
 }
 
 // isChosenSource reports whether source is a primary with chosen data, of which another server has a copy.
@@ -79,7 +82,7 @@ func isChosenSource(source, other *syncset.Report) bool {
 // MayBeChosenElsewhere is like [Owner.IsChosenElsewhere], but is also true while the report that would tell is on its
 // way. A server that returns answers INFO first. The same goes for servers to which this group's choice may lapse.
 func (o *Owner) MayBeChosenElsewhere(server *observe.Server) bool {
-	unheard := server.Role == observe.RolePrimary && o.Promised() && o.awaitsReport(server)
+	unheard := server.Role == observe.RolePrimary && o.Situation.Promised() && o.awaitsReport(server)
 	return unheard || o.IsChosenElsewhere(server) || o.mayHaveResumed(server)
 }
 
@@ -91,8 +94,8 @@ func (o *Owner) awaitsReport(server *observe.Server) bool {
 // IsPassedOver reports whether server is still in strict mode, although the primary's choice has ended that. It is
 // under a set that the choice has ended, or has got the primary's data through another such server.
 func (o *Owner) IsPassedOver(server *observe.Server) bool {
-	s, p := o.of(server), o.Primary
-	if s == nil || !s.Answers || !p.Answers || p.Report.State != syncset.Idle || o.Promised() {
+	s, p := o.of(server), o.Situation.Primary
+	if s == nil || !s.Answers || !p.Answers || p.Report.State != syncset.Idle || o.Situation.Promised() {
 		return false
 	}
 	r := &server.Report

@@ -19,11 +19,11 @@ import (
 // only mentioned until [Owner.mayAdmit] says otherwise. A claim waits for them as for any absent member.
 func (o *Owner) watchMembers() {
 	f := o.fleet
-	for _, a := range o.nameMembers(o.Agreed.Set) {
+	for _, a := range o.nameMembers(o.Situation.Agreed.Set) {
 		o.admit(a)
 	}
 	var mentioned []ledger.Addr
-	for _, a := range o.nameMembers(o.Newest()) {
+	for _, a := range o.nameMembers(o.Situation.Newest()) {
 		if f.Replica(a) != nil || o.mayAdmit(f.MentionedAt(a)) {
 			o.admit(a)
 		} else {
@@ -36,7 +36,7 @@ func (o *Owner) watchMembers() {
 // nameMembers marks the servers that stand for the members of x, and returns the addresses of the other members.
 func (o *Owner) nameMembers(x syncset.Set) (unlisted []ledger.Addr) {
 	f := o.fleet
-	heirs, _ := o.heirs(x)
+	heirs, _ := o.Situation.heirs(x)
 	for n, m := range x.Members {
 		a, ok := ledger.AddrOf(m)
 		if s := heirs[n]; s != nil {
@@ -63,7 +63,7 @@ func (o *Owner) mayAdmit(s *observe.Server) bool {
 	if s == nil || !s.Informed() {
 		return false
 	}
-	follows := s.Role == observe.RoleReplica && o.Same(s.Upstream, o.fleet.Address())
+	follows := s.Role == observe.RoleReplica && o.Situation.Same(s.Upstream, o.fleet.Address())
 	return follows || o.seemsOrphaned(s) && !s.AwaitsHellos()
 }
 
@@ -71,13 +71,14 @@ func (o *Owner) mayAdmit(s *observe.Server) bool {
 // No other group is heard on it, and the newest set is in its place: a server of this fleet is a member's process, has
 // a member's address, or is set to follow one. A copy runs elsewhere, whether or not the original's sentinels are up.
 func (o *Owner) seemsOrphaned(s *observe.Server) bool {
+	v := &o.Situation
 	_, isLed := s.OtherPrimary()
-	return !isLed && slices.ContainsFunc(o.Newest().Members, func(m syncset.Member) bool {
+	return !isLed && slices.ContainsFunc(v.Newest().Members, func(m syncset.Member) bool {
 		a, _ := ledger.AddrOf(m) // A malformed address matches no server.
-		return o.find(func(t *Server) bool {
+		return v.find(func(t *Server) bool {
 			c := o.Observed(t)
-			follows := c.Role == observe.RoleReplica && o.Same(c.Upstream, a)
-			return t.Report.Run != "" && (t.Report.Run == m.Run || o.Same(t.Addr, a) || follows)
+			follows := c.Role == observe.RoleReplica && v.Same(c.Upstream, a)
+			return t.Report.Run != "" && (t.Report.Run == m.Run || v.Same(t.Addr, a) || follows)
 		}) != nil
 	})
 }
@@ -86,7 +87,8 @@ func (o *Owner) seemsOrphaned(s *observe.Server) bool {
 // yet to be heard: another group has put it into a set with none of this fleet's other servers.
 func (o *Owner) mayBeCopy(c *classify.Server) bool {
 	f, last := o.fleet, c.Report.Last
-	if !o.Owns() || c.Server == f.Current() || c.Follows || !last.Number.Claim().Above(o.Agreed.Top()) {
+	if !o.Situation.Owns() || c.Server == f.Current() || c.Follows ||
+		!last.Number.Claim().Above(o.Situation.Agreed.Top()) {
 		return false
 	}
 	isFellow := func(m syncset.Member) bool {

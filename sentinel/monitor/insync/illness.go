@@ -70,7 +70,7 @@ func (v *Situation) Diskless() (addresses []string) {
 
 // Unwritable warns if an illness keeps the fleet from taking writes, and no failover is about to change that.
 func (o *Owner) Unwritable() (none warning.Warning) {
-	if !o.Active || o.Leaving.Run != "" {
+	if !o.Active || o.Situation.Leaving.Run != "" {
 		return none
 	}
 	f := o.fleet
@@ -79,7 +79,7 @@ func (o *Owner) Unwritable() (none warning.Warning) {
 	if illness.StopsWrites() && illness != outlook.StreamLost && lasts >= f.Config.Timers().Silence() {
 		return warning.PrimaryIll.With(f.Shown(f.Current().Addr).String(), illness.Reason())
 	}
-	if replicas := o.Diskless(); len(replicas) > 0 {
+	if replicas := o.Situation.Diskless(); len(replicas) > 0 {
 		return warning.SyncDiskless.With(listed(replicas))
 	}
 	return none

@@ -95,8 +95,8 @@ func (v *Situation) mustEndChoice() bool {
 // still takes is lost, and the epoch of its role means nothing.
 func (o *Owner) HasLostChoice(server *observe.Server) bool {
 	s := o.of(server)
-	return s != nil && !server.Hidden && s.Report.Last.IsChoice() && o.Leads() &&
-		o.Primary.Report.Ancestry.Floor.Above(s.Report.Last.Number)
+	return s != nil && !server.Hidden && s.Report.Last.IsChoice() && o.Situation.Leads() &&
+		o.Situation.Primary.Report.Ancestry.Floor.Above(s.Report.Last.Number)
 }
 
 // LeadsDespite reports whether server leads an in-sync set now, with data that has gone on without choice.
@@ -107,14 +107,15 @@ func LeadsDespite(server *observe.Server, choice syncset.Number) bool {
 
 // Resumed returns the server that leads the others although the ledger has chosen the primary, or nil.
 func (o *Owner) Resumed() (leader *observe.Server) {
-	if !o.Active || !o.Agreed.Set.IsChoice() || o.Agreed.Claim != nil {
+	v := &o.Situation
+	if !o.Active || !v.Agreed.Set.IsChoice() || v.Agreed.Claim != nil {
 		return nil
 	}
-	if r := &o.fleet.Current().Report; r.State != syncset.Following && wentOn(r, o.Agreed.Set.Number) {
+	if r := &o.fleet.Current().Report; r.State != syncset.Following && wentOn(r, v.Agreed.Set.Number) {
 		return nil // The address has moved already.
 	}
 	for _, s := range o.fleet.Replicas {
-		if LeadsDespite(s, o.Agreed.Set.Number) && (leader == nil || s.Report.Last.Number.Above(leader.Report.Last.Number)) {
+		if LeadsDespite(s, v.Agreed.Set.Number) && (leader == nil || s.Report.Last.Number.Above(leader.Report.Last.Number)) {
 			leader = s
 		}
 	}
@@ -123,23 +124,24 @@ func (o *Owner) Resumed() (leader *observe.Server) {
 
 // GivesWayTo reports whether the ledger's choice is known to have lapsed in favour of server.
 func (o *Owner) GivesWayTo(server *observe.Server) bool {
-	choice := o.Agreed.Set.Number
+	choice := o.Situation.Agreed.Set.Number
 	isForced := server.Report.Ancestry.Floor.Above(choice)
-	return (isForced || o.Primary.Answers) && hasLapsed(choice, &o.fleet.Current().Report, &server.Report)
+	return (isForced || o.Situation.Primary.Answers) && hasLapsed(choice, &o.fleet.Current().Report, &server.Report)
 }
 
 // IsOfThisFleet reports whether the data of server shows that it belongs with the primary. A forced set erases the
 // claims that they have shared, and then it is enough that the server does not look foreign.
 func (o *Owner) IsOfThisFleet(server *observe.Server) bool {
 	s := o.of(server)
-	isForced := s != nil && s.Report.Ancestry.Floor.Above(o.Agreed.Set.Number)
+	isForced := s != nil && s.Report.Ancestry.Floor.Above(o.Situation.Agreed.Set.Number)
 	return isForced || sharesClaim(&o.fleet.Current().Report, &server.Report)
 }
 
 // mayHaveResumed reports whether server may be serving in a set to which the ledger's choice has to give way. An order
 // to follow the survivor would end that service.
 func (o *Owner) mayHaveResumed(server *observe.Server) bool {
-	if !o.Agreed.Set.IsChoice() || server.MinSync == 0 || o.of(server) == nil {
+	v := &o.Situation
+	if !v.Agreed.Set.IsChoice() || server.MinSync == 0 || o.of(server) == nil {
 		return false
 	}
 	if !server.Reported() || o.fleet.Now-server.ReportAsked >= syncset.Lease {
@@ -147,17 +149,17 @@ func (o *Owner) mayHaveResumed(server *observe.Server) bool {
 	}
 	// A replica may answer before its primary does.
 	leader := o.Resumed()
-	if leader == nil && server.LinkUp && wentOn(&server.Report, o.Agreed.Set.Number) {
+	if leader == nil && server.LinkUp && wentOn(&server.Report, v.Agreed.Set.Number) {
 		leader = server
 	}
-	return leader != nil && (!o.Primary.Answers || o.GivesWayTo(leader))
+	return leader != nil && (!v.Primary.Answers || o.GivesWayTo(leader))
 }
 
 // MayOutlastChoice reports whether the primary serves, and another server's choice has lapsed or has yet to be judged.
 // A sentinel outside the group that names that server is then not followed, whatever its epoch.
 func (o *Owner) MayOutlastChoice() bool {
 	ours := &o.fleet.Current().Report
-	if !o.Active || !ours.Leased || !o.Primary.Answers {
+	if !o.Active || !ours.Leased || !o.Situation.Primary.Answers {
 		return false
 	}
 	return slices.ContainsFunc(o.fleet.Replicas, func(s *observe.Server) bool {

@@ -33,20 +33,21 @@ type outage struct {
 // watchOutage updates o.outage: it marks the primary as stranded once it has been unable to commit for about
 // down-after or most of the recovery time, while other servers could serve.
 func (o *Owner) watchOutage() {
+	v := &o.Situation
 	f, u := o.fleet, &o.outage
 	switch {
-	case o.Leased() && (f.Config.RecoverWithin == 0 || !o.cannotCommit()): // Leased outlasts a short recovery time.
+	case o.Leased() && (f.Config.RecoverWithin == 0 || !v.cannotCommit()): // Leased outlasts a short recovery time.
 		*u = outage{}
 		return
-	case o.Observed(o.Primary).Server != f.Current():
+	case o.Observed(v.Primary).Server != f.Current():
 		// A successor is being promoted, so the old primary stays marked as stranded (reachable, but unable to commit).
 		u.since = 0
 		return
-	case !o.cannotCommit() || !o.othersCouldServe():
+	case !v.cannotCommit() || !v.othersCouldServe():
 		u.since, u.stranded = 0, ""
 		return
 	}
-	run := o.Primary.Report.Run
+	run := v.Primary.Report.Run
 	u.since = cmp.Or(u.since, f.Now)
 	// The primary reports a replica as silent only after one lease period, so that much of down-after has passed already.
 	wait := max(f.Config.DownAfter-syncset.Lease, syncset.Lease)

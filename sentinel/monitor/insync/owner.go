@@ -46,7 +46,8 @@ const (
 // are issued to the agreed primary or, during a failover, to its candidate. An agreed primary that is not electable
 // counts as down, and an ordinary failover replaces it with a server that is.
 type Owner struct {
-	Situation
+	// Situation is what the rules see. Update rebuilds it.
+	Situation Situation
 	// Active is set if a server is in strict mode, or the ledger has an in-sync set or a pending claim to the right to
 	// issue one.
 	Active bool
@@ -80,24 +81,25 @@ func New(f *observe.Fleet, v *classify.Survey) *Owner {
 
 // Update rebuilds the Situation from the ledger and the servers' latest reports. It must run after Survey.Update.
 func (o *Owner) Update() {
+	v := &o.Situation
 	f := o.fleet
-	before := o.Agreed
+	before := v.Agreed
 	wasActive := o.Active
-	o.Agreed = (ledger.Sync{})
+	v.Agreed = (ledger.Sync{})
 	if f.Agreed != nil {
-		o.Agreed = f.Agreed.Sync
+		v.Agreed = f.Agreed.Sync
 	}
-	o.Active = o.Agreed.InForce() || o.Agreed.Claim != nil
+	o.Active = v.Agreed.InForce() || v.Agreed.Claim != nil
 	for s := range o.survey.Servers {
 		o.Active = o.Active || s.MinSync > 0 && !s.Hidden && !s.Attached
 	}
-	o.Servers = o.Servers[:0]
+	v.Servers = v.Servers[:0]
 	o.observed = o.observed[:0]
-	o.Primary = nil
+	v.Primary = nil
 	if !o.Active && !wasActive {
 		return
 	}
-	if o.Agreed.Top() != before.Top() {
+	if v.Agreed.Top() != before.Top() {
 		o.changed(before.Set)
 	}
 	for s := range f.Servers {
@@ -110,8 +112,8 @@ func (o *Owner) Update() {
 		f.Mention(nil)
 		return
 	}
-	o.Group = o.groupID()
-	o.AllowsAlone = f.AgreedLevel >= ledger.LevelAlone
+	v.Group = o.groupID()
+	v.AllowsAlone = f.AgreedLevel >= ledger.LevelAlone
 	o.list()
 	o.watchMembers()
 	o.watchBlame()
@@ -127,11 +129,12 @@ func (o *Owner) groupID() uint64 {
 
 // list fills in Servers, Primary and Settled from the observed servers. The server that is meant to lead comes first.
 func (o *Owner) list() {
+	v := &o.Situation
 	f, meant := o.fleet, o.meant()
 	needed := !meant.Report.Leased
-	o.Settled = true
+	v.Settled = true
 	add := func(c *classify.Server) {
-		if c.Server != meant && (c.Alias && c.Server != f.Current() || o.process(c.Report.Run) != nil) {
+		if c.Server != meant && (c.Alias && c.Server != f.Current() || v.process(c.Report.Run) != nil) {
 			return
 		}
 		s := Server{Addr: c.Addr, AOF: c.AOF, Optional: c.Hidden, Shunned: c.Priority == 0 && c.Server != f.Current()}
@@ -159,10 +162,10 @@ func (o *Owner) list() {
 		hasFinished := c.LinkUp && c.InfoAsked > meant.InfoAt
 		s.Copying = c.Syncing || listed && !hasFinished
 		s.Stranded = slices.Contains(o.outage.tried, c.Report.Run)
-		o.Settled = o.Settled && f.Now >= c.StateSince+settlesAfter
+		v.Settled = v.Settled && f.Now >= c.StateSince+settlesAfter
 		direct := c.Role == observe.RoleReplica && c.LinkUp && f.Same(c.Upstream, meant.Addr)
 		s.KeepsUp = direct && c.Report.Offset >= meant.PriorOffset && (needed || f.Now >= o.departures[c.Report.Run].until)
-		o.Servers, o.observed = append(o.Servers, s), append(o.observed, c)
+		v.Servers, o.observed = append(v.Servers, s), append(o.observed, c)
 	}
 	add(o.survey.Of(meant))
 	for c := range o.survey.Servers {
@@ -170,8 +173,8 @@ func (o *Owner) list() {
 			add(c)
 		}
 	}
-	o.Primary = &o.Servers[0]
-	o.overrule()
+	v.Primary = &v.Servers[0]
+	v.overrule()
 }
 
 // hasWhatWasLost reports whether c has keys from an earlier history of the fleet, while the primary has begun a history
@@ -214,20 +217,21 @@ func (o *Owner) meant() *observe.Server {
 // primary's address. Other addresses prove nothing, since they are reused. Nor does the primary that c follows: c may
 // have been told to follow this fleet, and be refusing the full sync.
 func (o *Owner) foreign(c *classify.Server) bool {
+	v := &o.Situation
 	last := c.Report.Last
 	ours := func(m syncset.Member) bool {
 		a, _ := ledger.AddrOf(m)
 		sameData := func(known syncset.Member) bool { return known.Data == m.Data }
-		return o.Same(a, o.fleet.Address()) && !o.Same(a, c.Addr) || slices.ContainsFunc(o.Agreed.Set.Members, sameData)
+		return v.Same(a, o.fleet.Address()) && !v.Same(a, c.Addr) || slices.ContainsFunc(v.Agreed.Set.Members, sameData)
 	}
-	related := len(last.Members) > 0 && last.Number.Group == o.Group || slices.ContainsFunc(last.Members, ours)
+	related := len(last.Members) > 0 && last.Number.Group == v.Group || slices.ContainsFunc(last.Members, ours)
 	// Servers[0] is the primary. If c has been under the same claim (a group's right to issue in-sync sets) as the
 	// primary, c is of this fleet, since no two fleets share a claim.
-	if len(o.Servers) > 0 {
-		primary := &o.Servers[0].Report
+	if len(v.Servers) > 0 {
+		primary := &v.Servers[0].Report
 		related = related || primary.Last.Index(c.Report.Run) >= 0 || sharesClaim(&c.Report, primary)
 	}
-	chosen := o.Agreed.Set.Index(c.Report.Run) == 0 || o.isChosen(c.Report.Run)
+	chosen := v.Agreed.Set.Index(c.Report.Run) == 0 || v.isChosen(c.Report.Run)
 	// A process that has lost data puts another run id in its strict-mode report than in its INFO. It is still the same
 	// process if both replies came over the current connection.
 	sameProcess := c.Report.Run == c.RunID || c.Informed() && c.Reported()
@@ -246,8 +250,8 @@ func (o *Owner) isDownstream(c *classify.Server) bool {
 
 // Observed returns the classified server from which s was made. s must point into Servers.
 func (o *Owner) Observed(s *Server) *classify.Server {
-	for n := range o.Servers {
-		if &o.Servers[n] == s {
+	for n := range o.Situation.Servers {
+		if &o.Situation.Servers[n] == s {
 			return o.observed[n]
 		}
 	}
@@ -258,7 +262,7 @@ func (o *Owner) Observed(s *Server) *classify.Server {
 // listed process.
 func (o *Owner) of(s *observe.Server) *Server {
 	if n := slices.IndexFunc(o.observed, func(c *classify.Server) bool { return c.Server == s }); n >= 0 {
-		return &o.Servers[n]
+		return &o.Situation.Servers[n]
 	}
 	return nil
 }
@@ -275,7 +279,7 @@ func (o *Owner) changed(before syncset.Set) {
 	}
 	for _, m := range before.Replicas() {
 		d, relapsed := o.departures[m.Run]
-		if o.Agreed.Set.Index(m.Run) < 0 {
+		if o.Situation.Agreed.Set.Index(m.Run) < 0 {
 			d.at = now
 			if relapsed {
 				d.until = now + keptOutFor
@@ -287,23 +291,25 @@ func (o *Owner) changed(before syncset.Set) {
 
 // Leased reports whether the primary has lately reported that it holds its lease, and so serves clients.
 func (o *Owner) Leased() bool {
-	return o.Primary != nil && o.Primary.Answers && o.Primary.Report.Leased
+	v := &o.Situation
+	return v.Primary != nil && v.Primary.Answers && v.Primary.Report.Leased
 }
 
 // watchLease tracks whether the primary holds its lease, and emits +sync-lease or -sync-lease when that changes.
 func (o *Owner) watchLease() {
+	v := &o.Situation
 	f, leased := o.fleet, o.Leased()
 	if leased {
 		o.leasedAt = f.Now
 	}
-	if leased || !o.Primary.Answers || !o.Primary.strict() {
+	if leased || !v.Primary.Answers || !v.Primary.strict() {
 		o.unservedAt = 0
 	} else {
 		o.unservedAt = cmp.Or(o.unservedAt, f.Now)
 	}
 	if leased && !o.leased {
 		o.leased = true
-		f.Emit(env.Notice, "+sync-lease", o.Observed(o.Primary).LabelAsPrimary())
+		f.Emit(env.Notice, "+sync-lease", o.Observed(v.Primary).LabelAsPrimary())
 	} else if !leased && o.leased && f.Timer.Due(o.leasedAt+lapseNoticed) {
 		o.leased = false
 		f.Emit(env.Warning, "-sync-lease", f.Current().LabelAsPrimary())
@@ -332,39 +338,41 @@ func (o *Owner) Applied(r ledger.Record, before ledger.Sync) {
 
 // Exclusion returns why strict mode forbids promoting replica, or "" if it does not.
 func (o *Owner) Exclusion(replica *observe.Server) string {
-	if o.Outbid() {
+	v := &o.Situation
+	if v.Outbid() {
 		return string(notOwned)
 	}
 	s := o.of(replica)
-	if o.Electable(s) && o.isOvertaken(s) {
+	if v.Electable(s) && v.isOvertaken(s) {
 		return string(lacksWrites)
 	}
-	if o.Electable(s) && o.Leaving.Run != "" && !s.isBetterOffThan(o.Leaving.Illness) {
+	if v.Electable(s) && v.Leaving.Run != "" && !s.isBetterOffThan(v.Leaving.Illness) {
 		return "it " + s.Illness.Reason()
 	}
-	untried := func(t *Server) bool { return o.Electable(t) && !t.Stranded }
-	if o.Electable(s) && s.Stranded && slices.ContainsFunc(o.spares(), untried) {
+	untried := func(t *Server) bool { return v.Electable(t) && !t.Stranded }
+	if v.Electable(s) && s.Stranded && slices.ContainsFunc(v.spares(), untried) {
 		return "it could not serve"
 	}
-	return string(o.gate(s, nil))
+	return string(v.gate(s, nil))
 }
 
 // LeftBehind reports whether replica missed the fleet's exit from strict mode and is still in that mode, so that it
 // lacks every write made since.
 func (o *Owner) LeftBehind(replica *observe.Server) bool {
 	s := o.of(replica)
-	return s != nil && replica.MinSync > 0 && o.isLeftBehind(s)
+	return s != nil && replica.MinSync > 0 && o.Situation.isLeftBehind(s)
 }
 
 // CouldJoin reports whether server would join the in-sync set once it follows the primary.
 func (o *Owner) CouldJoin(server *observe.Server) bool {
 	s := o.of(server)
-	return slices.Contains(o.spares(), s) && s.Report.State != syncset.Leading && !o.Observed(s).Stranger
+	return slices.Contains(o.Situation.spares(), s) && s.Report.State != syncset.Leading && !o.Observed(s).Stranger
 }
 
 // PrimaryFault returns why strict mode requires s to be replaced as the primary although it answers. It returns "" if
 // there is no such reason, or s is not the current primary.
 func (o *Owner) PrimaryFault(s *observe.Server) string {
+	v := &o.Situation
 	f := o.fleet
 	if s != f.Current() {
 		return ""
@@ -372,12 +380,12 @@ func (o *Owner) PrimaryFault(s *observe.Server) string {
 	p := o.of(s)
 	known := p != nil && p.Answers && s.Reported()
 	switch {
-	case !o.Owns() || o.MustClaim() || o.Ended():
-	case s.Informed() && s.Loading && s.RunID != o.Agreed.Set.Primary().Run:
+	case !v.Owns() || v.MustClaim() || v.Ended():
+	case s.Informed() && s.Loading && s.RunID != v.Agreed.Set.Primary().Run:
 		// A server sends no report until it has loaded its data, which may take minutes, so INFO has to show the restart.
 		return "has restarted"
 	case !known:
-	case !o.Electable(p):
+	case !v.Electable(p):
 		return "is not in sync"
 	case !f.Deferred && (f.Failover() == nil || f.AgreedDown()) && o.handedOver():
 		return "has handed over"
@@ -391,36 +399,37 @@ func (o *Owner) PrimaryFault(s *observe.Server) string {
 // command sent to the server.
 func (o *Owner) handedOver() bool {
 	s := o.of(o.survey.Successor())
-	return o.fleet.Primary.Report.State == syncset.Following && o.Electable(s) && s.Answers && !s.Shunned &&
+	return o.fleet.Primary.Report.State == syncset.Following && o.Situation.Electable(s) && s.Answers && !s.Shunned &&
 		s.Report.State == syncset.Idle
 }
 
 // Due returns the ledger record that the group should agree on next, or nil: a claim to the right to issue in-sync
 // sets, a new set, or the end of strict mode. defers is set while another group has precedence; no claim is made then.
 func (o *Owner) Due(defers bool) ledger.Record {
-	f, claim := o.fleet, o.Agreed.Claim
+	v := &o.Situation
+	f, claim := o.fleet, v.Agreed.Claim
 	switch {
 	case f.AgreedLevel < ledger.LevelStrict:
 		return nil
-	case o.Ended() && !o.Chooses(o.Primary) && (claim != nil || o.Agreed.InForce()):
-		return &ledger.Release{Ref: f.Agreed.Ref, After: o.Agreed.Top()}
-	case !o.Wanted():
+	case v.Ended() && !v.Chooses(v.Primary) && (claim != nil || v.Agreed.InForce()):
+		return &ledger.Release{Ref: f.Agreed.Ref, After: v.Agreed.Top()}
+	case !v.Wanted():
 		return nil
 	}
 	pause := claimPause
 	if claim != nil {
-		if x, ok := o.Open(); ok {
+		if x, ok := v.Open(); ok {
 			return &ledger.Issue{Ref: f.Agreed.Ref, Set: x, Why: "all have pledged"}
-		} else if !o.Spoiled() {
+		} else if !v.Spoiled() {
 			pause = claimPatience
 		}
 	}
-	if o.MustClaim() && !defers && o.primaryIsCertain() && (o.ChangedAt == 0 || f.Timer.Due(o.ChangedAt+pause)) {
+	if v.MustClaim() && !defers && o.primaryIsCertain() && (o.ChangedAt == 0 || f.Timer.Due(o.ChangedAt+pause)) {
 		if r, obstacle := o.Claim(false); !obstacle.Found() {
 			return r
 		}
 	}
-	if x, why := o.Next(); why != "" && !o.handingOver() {
+	if x, why := v.Next(); why != "" && !o.handingOver() {
 		return &ledger.Issue{Ref: f.Agreed.Ref, Set: x, Why: why}
 	}
 	return nil
@@ -432,17 +441,17 @@ func (o *Owner) Due(defers bool) ledger.Record {
 func (o *Owner) primaryIsCertain() bool {
 	f := o.fleet
 	sane := f.Failover() == nil && !f.Primary.Down() && f.Primary.Role == observe.RolePrimary && !o.survey.Unproven
-	return o.Promised() || sane
+	return o.Situation.Promised() || sane
 }
 
 // handingOver reports whether the primary may be giving its role away, which a new in-sync set would undo. It also
 // reports true while a failover chooses the primary's replacement: the members that the driver has detached would look
 // silent, and a new set would drop them.
 func (o *Owner) handingOver() bool {
-	f, p := o.fleet, o.Observed(o.Primary)
+	f, p := o.fleet, o.Observed(o.Situation.Primary)
 	if fo := f.Failover(); fo != nil {
 		beingReplaced := fo.State == ledger.Choosing && !fo.Kind.TriesSwitchover()
-		return fo.State != ledger.Following && p.IsPrimary() && (beingReplaced || !o.Leads())
+		return fo.State != ledger.Following && p.IsPrimary() && (beingReplaced || !o.Situation.Leads())
 	}
 	return p.Report.State == syncset.Following && (o.handedOver() || !f.Timer.Due(p.StateSince+handOverWait))
 }
@@ -450,13 +459,14 @@ func (o *Owner) handingOver() bool {
 // Claim returns the ledger record with which the group claims the right to issue in-sync sets (see
 // [Situation.Canvass]), and any obstacle to proposing it.
 func (o *Owner) Claim(force bool) (*ledger.Claim, warning.Warning) {
-	return o.claim(o.Canvass(force, nil))
+	return o.claim(o.Situation.Canvass(force, nil))
 }
 
 // ForceTo returns the forced [ledger.Claim] record for FAILOVER FORCE TO, by which an operator keeps the data of the
 // server at a and gives up all other data.
 func (o *Owner) ForceTo(a ledger.Addr) (ledger.Record, warning.Warning) {
-	s := o.find(func(s *Server) bool { return o.Same(s.Addr, a) })
+	v := &o.Situation
+	s := v.find(func(s *Server) bool { return v.Same(s.Addr, a) })
 	// The operator's choice overrides the suspicion that the server's data is unrelated to the fleet.
 	if s != nil && s.Unrelated != nil {
 		s.Report, s.Answers = *s.Unrelated, true
@@ -465,7 +475,7 @@ func (o *Owner) ForceTo(a ledger.Addr) (ledger.Record, warning.Warning) {
 	if s == nil || !s.Answers || !s.fit() {
 		return nil, warning.UnfitTarget.With(a.String(), "it does not answer, or may not be in a set")
 	}
-	return o.claim(o.Canvass(true, s))
+	return o.claim(v.Canvass(true, s))
 }
 
 func (o *Owner) claim(c ledger.Canvass, obstacle warning.Warning) (*ledger.Claim, warning.Warning) {
@@ -473,20 +483,21 @@ func (o *Owner) claim(c ledger.Canvass, obstacle warning.Warning) (*ledger.Claim
 	if o.fleet.AgreedLevel < ledger.LevelStrict {
 		obstacle = warning.SyncOlderSentinel.With()
 	}
-	return &ledger.Claim{Ref: o.fleet.Agreed.Ref, After: o.Agreed.Top(), Canvass: c}, obstacle
+	return &ledger.Claim{Ref: o.fleet.Agreed.Ref, After: o.Situation.Agreed.Top(), Canvass: c}, obstacle
 }
 
 // Force returns the ledger record for FAILOVER FORCE, by which an operator skips the servers that do not answer. That
 // is a forced [ledger.Claim] to the right to issue in-sync sets or, if no server that answers is in strict mode, a
 // [ledger.Release], which ends that mode. If it has ended already, the claim is an [Owner.Choice].
 func (o *Owner) Force() (ledger.Record, warning.Warning) {
+	v := &o.Situation
 	if o.MayChoose() {
 		return o.Choice(), warning.Warning{}
 	}
-	anyStrict := o.find(func(s *Server) bool { return s.Answers && s.strict() }) != nil
-	anyAnswers := o.find(func(s *Server) bool { return s.Answers }) != nil
-	if (o.Agreed.InForce() || o.Agreed.Claim != nil) && anyAnswers && !anyStrict {
-		return &ledger.Release{Ref: o.fleet.Agreed.Ref, After: o.Agreed.Top()}, warning.Warning{}
+	anyStrict := v.find(func(s *Server) bool { return s.Answers && s.strict() }) != nil
+	anyAnswers := v.find(func(s *Server) bool { return s.Answers }) != nil
+	if (v.Agreed.InForce() || v.Agreed.Claim != nil) && anyAnswers && !anyStrict {
+		return &ledger.Release{Ref: o.fleet.Agreed.Ref, After: v.Agreed.Top()}, warning.Warning{}
 	}
 	return o.Claim(true)
 }
@@ -502,25 +513,26 @@ func (o *Owner) Obstacle() warning.Warning {
 }
 
 func (o *Owner) obstacle() (w warning.Warning) {
+	v := &o.Situation
 	switch {
-	case o.fleet.Agreed == nil || !o.Wanted() || o.Ended():
+	case o.fleet.Agreed == nil || !v.Wanted() || v.Ended():
 		return w
-	case o.MustClaim():
+	case v.MustClaim():
 		if _, w = o.Claim(false); w.Kind == warning.SyncWaits {
 			return cmp.Or(o.originals(), w)
 		}
 		return w
-	case !o.lacksMembers() || o.Leased() || o.fleet.Now < o.ChangedAt+2*syncset.Lease:
+	case !v.lacksMembers() || o.Leased() || o.fleet.Now < o.ChangedAt+2*syncset.Lease:
 		return w
 	}
 	var absent []string
-	for _, m := range o.Agreed.Set.Replicas() {
-		if o.fault(m) != "" {
+	for _, m := range v.Agreed.Set.Replicas() {
+		if v.fault(m) != "" {
 			absent = append(absent, m.Address)
 		}
 	}
-	have := strconv.Itoa(len(o.sound()))
-	return warning.SyncStalled.With(strconv.Itoa(o.Primary.Report.Min), have,
+	have := strconv.Itoa(len(v.sound()))
+	return warning.SyncStalled.With(strconv.Itoa(v.Primary.Report.Min), have,
 		cmp.Or(warning.List(absent, ", ", strings.Clone), "another replica"))
 }
 
@@ -530,21 +542,22 @@ func (o *Owner) Unserved() (w warning.Warning) {
 	if !o.Active || o.unservedAt == 0 || o.fleet.Now < o.unservedAt+unservedAfter {
 		return w
 	}
-	return warning.SyncUnserved.With(o.Primary.Addr.String())
+	return warning.SyncUnserved.With(o.Situation.Primary.Addr.String())
 }
 
 // Keeps reports whether server must not be told to follow the primary yet. It has taken writes outside strict mode that
 // the primary lacks, and the group has yet to choose between the two, which it does when it next claims the right to
 // issue in-sync sets.
 func (o *Owner) Keeps(server *observe.Server) bool {
+	v := &o.Situation
 	s := o.of(server)
-	return s != nil && s.Report.Unprotected > 0 && o.Promised() && o.MustClaim() && s.isAheadOf(o.Primary)
+	return s != nil && s.Report.Unprotected > 0 && v.Promised() && v.MustClaim() && s.isAheadOf(v.Primary)
 }
 
 // Unready returns what would keep the primary from serving if it switched to strict mode now. It applies only when some
 // of its replicas are in that mode already.
 func (o *Owner) Unready() (w warning.Warning) {
-	if !o.Active || o.fleet.Agreed == nil || o.Wanted() {
+	if !o.Active || o.fleet.Agreed == nil || o.Situation.Wanted() {
 		return w
 	}
 	if _, w = o.Claim(false); w.Kind != warning.SyncOlderSentinel && w.Kind != warning.SyncWaits {

@@ -11,24 +11,25 @@ import (
 
 // MembersNeeded returns how many in-sync replicas leader would need to serve as the primary; 0 outside strict mode.
 func (o *Owner) MembersNeeded(leader *observe.Server) int {
+	v := &o.Situation
 	s := o.of(leader)
-	if s == nil || o.Primary == nil || !o.Promised() {
+	if s == nil || v.Primary == nil || !v.Promised() {
 		return 0
 	}
-	return o.replicasNeeded(s, max(s.Report.Min, o.Primary.Report.Min))
+	return v.replicasNeeded(s, max(s.Report.Min, v.Primary.Report.Min))
 }
 
 // Admits reports whether an in-sync set would take server once that is in sync, whichever server is the primary. It
 // would take the current primary too, which could follow a successor.
 func (o *Owner) Admits(server *observe.Server) bool {
 	s := o.of(server)
-	return s != nil && (s == o.Primary && s.fit() || slices.Contains(o.spares(), s))
+	return s != nil && (s == o.Situation.Primary && s.fit() || slices.Contains(o.Situation.spares(), s))
 }
 
 // IsSound reports whether server is an in-sync replica that has no reason to leave the in-sync set.
 func (o *Owner) IsSound(server *observe.Server) bool {
 	s := o.of(server)
-	return s != nil && slices.Contains(o.sound(), s.Report.Run)
+	return s != nil && slices.Contains(o.Situation.sound(), s.Report.Run)
 }
 
 // spares returns the servers other than the primary that could be in an in-sync set: they answer, are eligible, and

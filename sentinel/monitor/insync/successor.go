@@ -18,16 +18,17 @@ const copyGrace = 10 * time.Second
 // primary serves at once if it returns. Once it is replaced, it may need a full sync first, and the syncs that it feeds
 // start over.
 func (o *Owner) Grace() time.Duration {
+	v := &o.Situation
 	f := o.fleet
-	if !o.Active || !o.Owns() || !f.Primary.MayReturn() {
+	if !o.Active || !v.Owns() || !f.Primary.MayReturn() {
 		return 0
 	}
-	others := slices.DeleteFunc(o.answering(), func(s *Server) bool { return s == o.Primary || s.Gone || !s.fit() })
-	successor := slices.IndexFunc(others, o.Electable)
-	if leader, _ := ledger.AddrOf(o.Agreed.Set.Primary()); successor < 0 || !f.Same(leader, f.Primary.Addr) {
+	others := slices.DeleteFunc(v.answering(), func(s *Server) bool { return s == v.Primary || s.Gone || !s.fit() })
+	successor := slices.IndexFunc(others, v.Electable)
+	if leader, _ := ledger.AddrOf(v.Agreed.Set.Primary()); successor < 0 || !f.Same(leader, f.Primary.Addr) {
 		return 0
 	}
-	switch needed := o.replicasNeeded(others[successor], others[successor].Report.Min) + 1; {
+	switch needed := v.replicasNeeded(others[successor], others[successor].Report.Min) + 1; {
 	case len(others) < needed:
 		return max(f.Config.FailoverTimeout, copyGrace)
 	case len(slices.DeleteFunc(others, func(s *Server) bool { return s.Copying })) < needed:
@@ -47,5 +48,5 @@ func (o *Owner) Awaited() (none warning.Warning) {
 
 // NeedsEveryMember reports whether successor could not serve without any one of the other in-sync replicas.
 func (o *Owner) NeedsEveryMember(successor *observe.Server) bool {
-	return len(o.Agreed.Set.Replicas()) <= o.MembersNeeded(successor)+1
+	return len(o.Situation.Agreed.Set.Replicas()) <= o.MembersNeeded(successor)+1
 }

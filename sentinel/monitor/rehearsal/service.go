@@ -50,7 +50,7 @@ func (r *Rehearsal) PassedOver(candidate *observe.Server) (none warning.Warning)
 	found, refused := r.resultOf(candidate), r.refusalOf(candidate)
 	// In strict mode the command that makes the server lead an in-sync set also promotes it, and needs only permission for
 	// `SLAVEOF`, with no transaction.
-	promotedBySet := r.owner.Promised() && refused.Command != "SLAVEOF"
+	promotedBySet := r.owner.Situation.Promised() && refused.Command != "SLAVEOF"
 	switch {
 	case refused.Found() && !promotedBySet && refused.Kind == warning.Renamed:
 		return warning.PromotionRenamed.With(refused.String())

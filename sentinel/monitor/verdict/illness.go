@@ -33,7 +33,7 @@ func (j *Judge) Covers() bool {
 	hasFollowed := illness.MayFollowRole() && illness == j.lastMove.illness && f.Now < j.lastMove.at+illnessRest
 	takesRisk := illness == outlook.DiskHangs || illness.StopsWrites() && lasts >= f.Config.DownAfter
 	mayServe := func(s *insync.Server) bool { return takesRisk || !j.isDoubtful(s) }
-	return j.isReplacingIll() || !hasFollowed && slices.ContainsFunc(o.BetterOff(illness), mayServe)
+	return j.isReplacingIll() || !hasFollowed && slices.ContainsFunc(o.Situation.BetterOff(illness), mayServe)
 }
 
 // isDoubtful reports whether the rehearsal expects successor to take no writes, or its release names no illness.
@@ -44,12 +44,12 @@ func (j *Judge) isDoubtful(successor *insync.Server) bool {
 // isReplacingIll reports whether a failover away from an ill primary has yet to promote its candidate.
 func (j *Judge) isReplacingIll() bool {
 	fo := j.Fleet.Failover()
-	return j.Owner.Leaving.Run != "" && fo != nil && fo.State != ledger.Following
+	return j.Owner.Situation.Leaving.Run != "" && fo != nil && fo.State != ledger.Following
 }
 
 // examineIllness decides whether the primary steps aside, and leaves the result in Owner.Leaving.
 func (j *Judge) examineIllness() {
-	f, s, leaving := j.Fleet, j.Fleet.Current(), &j.Owner.Leaving
+	f, s, leaving := j.Fleet, j.Fleet.Current(), &j.Owner.Situation.Leaving
 	if j.isReplacingIll() {
 		return
 	}
@@ -61,7 +61,7 @@ func (j *Judge) examineIllness() {
 		*leaving = insync.IllPrimary{Run: s.Report.Run, Illness: illness}
 	}
 	if leaving.Run != "" || f.Now >= j.lastMove.at+f.Config.RecoverWithin {
-		j.Owner.Unfit = *leaving
+		j.Owner.Situation.Unfit = *leaving
 	}
 }
 
@@ -70,13 +70,13 @@ func (j *Judge) illness(s *observe.Server) string {
 	if s != j.Fleet.Current() {
 		return ""
 	}
-	return j.Owner.Leaving.Illness.Reason()
+	return j.Owner.Situation.Leaving.Illness.Reason()
 }
 
 // skipsTurn reports whether this sentinel acts on a quorum of reports without waiting for the Raft leader. That may
 // share the machine of a pair's primary, and then cannot see whose fault a lost stream is.
 func (j *Judge) skipsTurn() bool {
-	return j.Owner.IsPrimaryLate && j.Owner.Leaving.Illness == outlook.StreamLost
+	return j.Owner.Situation.IsPrimaryLate && j.Owner.Situation.Leaving.Illness == outlook.StreamLost
 }
 
 // mayRecoverUntil returns until when a primary with a lost stream may be about to recover, or 0. The repair that has

@@ -18,7 +18,7 @@ type slowDisk struct {
 // logs a warning if so.
 func (j *Judge) leavesForSlowDisk(primary *observe.Server) bool {
 	f, slow := j.Fleet, &j.slowDisk
-	healthy := j.Owner.Promised() && j.Owner.Leased() && primary.Up() && !primary.Down()
+	healthy := j.Owner.Situation.Promised() && j.Owner.Leased() && primary.Up() && !primary.Down()
 	permitted := f.Now >= slow.restsUntil && !j.Pauses.Hold() && !j.Outsiders.Rival().Found()
 	if !slow.turn.Come(f, healthy && permitted && j.fasterWithout(primary), 0) {
 		return false

@@ -121,7 +121,7 @@ func (j *Judge) primaryFault() string {
 		return j.illness(s)
 	case absence != "":
 		return absence
-	case j.Survey.Reborn && !j.Owner.Promised():
+	case j.Survey.Reborn && !j.Owner.Situation.Promised():
 		return "came back without its data"
 	case j.Survey.Primary.Stranger:
 		return "another fleet's replica has its address"
@@ -282,7 +282,7 @@ func (j *Judge) Intent(kind ledger.Kind) *ledger.Intent {
 			seen = max(seen, s.RoleEpoch)
 		}
 	}
-	replaces := f.Standing.Successor || j.Owner.Agreed.Set.Forced() || kind == ledger.Forced
+	replaces := f.Standing.Successor || j.Owner.Situation.Agreed.Set.Forced() || kind == ledger.Forced
 	leftBehind := replaces && slices.ContainsFunc(f.Peers, func(p *observe.Peer) bool { return !p.Member() })
 	if leftBehind || j.Outsiders.HasStock() {
 		seen += epochRoom
