@@ -14,6 +14,7 @@ import (
 	"valkey/frontend/resp"
 	"valkey/frontend/web"
 	"valkey/frontport/core"
+	"valkey/internal/backoff"
 )
 
 // Options are a front port's settings.
@@ -292,7 +293,7 @@ func (f *port) reach(ctx context.Context, client net.Conn, connect func(r *route
 				return errStopping
 			}
 		case <-time.After(pause):
-			pause = min(2*pause, t.Retry)
+			pause = backoff.Next(pause, core.DialPause, t.Retry)
 		case <-time.After(t.Wait - time.Since(began)):
 			return core.ErrNoPrimary(f.follower.name(), t.Wait, why)
 		}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"valkey/internal/backoff"
 	"valkey/internal/names"
 )
 
@@ -34,7 +35,7 @@ func (m members) due(listed []string, now time.Time) (addresses []string) {
 		}
 		if s := m[key]; !now.Before(s.learnAt) {
 			s.learnAt = now.Add(s.pause)
-			s.pause = min(2*s.pause, learnPauseMax)
+			s.pause = backoff.Next(s.pause, learnPauseMin, learnPauseMax)
 			address, _, _ := strings.Cut(key, "@")
 			addresses = append(addresses, address)
 		}

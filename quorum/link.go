@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"valkey/internal/backoff"
 	"valkey/quorum/core"
 	"valkey/quorum/core/wire"
 )
@@ -139,7 +140,7 @@ func (l *loop) keep(ctx context.Context, k *link) {
 		t := time.NewTimer(pause)
 		select {
 		case <-t.C:
-			pause = min(2*pause, redialMax)
+			pause = backoff.Next(pause, redialFirst, redialMax)
 			if k.place.Load() != nil { // A member is redialled sooner, so that a replacement at its address is found quickly.
 				pause = min(pause, redialMember)
 			}

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"valkey/internal/backoff"
 	"valkey/quorum/core"
 	"valkey/quorum/core/wire"
 )
@@ -174,7 +175,7 @@ func (l *loop) write() {
 		case batches = <-l.g.writes:
 		}
 		err := l.g.disk.append(batches)
-		for pause := retryFirst; err != nil; pause = min(2*pause, retryMax) {
+		for pause := retryFirst; err != nil; pause = backoff.Next(pause, retryFirst, retryMax) {
 			l.g.probe.logError.Store(new(err))
 			l.g.opts.Log.Error().Err(err).
 				Msg("The log of the sentinels' group cannot be written; this one does not vote until it can")

@@ -3,6 +3,8 @@ package follow
 import (
 	"context"
 	"time"
+
+	"valkey/internal/backoff"
 )
 
 const (
@@ -38,7 +40,7 @@ func (k *baser) run(ctx context.Context) {
 		basing.note(err)
 		switch {
 		case err != nil:
-			k.retryAt = time.Now().Add(min(retryPause<<min(k.failures, 16), basePauseMax))
+			k.retryAt = time.Now().Add(backoff.After(k.failures, retryPause, basePauseMax))
 			k.failures++
 		case isRepair:
 			k.failures = 0
@@ -57,7 +59,7 @@ func (k *baser) isDue(isRepair bool) bool {
 	case !p.isAudited.Load() || !p.hasBegun.Load() || cluster == nil || time.Now().Before(k.retryAt):
 		return false
 	case isRepair:
-		return k.repairs == 0 || time.Since(k.storedAt) >= min(repairPause<<min(k.repairs-1, 16), k.BaseEvery)
+		return k.repairs == 0 || time.Since(k.storedAt) >= backoff.After(k.repairs-1, repairPause, k.BaseEvery)
 	case last == nil, last.Cluster != *cluster && *cluster != "":
 		return true
 	case last.Recipients != k.Recipients.Fingerprint(), last.KeepSeconds != k.keepSeconds,

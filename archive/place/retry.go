@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/minio/minio-go/v7"
+
+	"valkey/internal/backoff"
 )
 
 // WaitOutOutages makes p repeat a failing request for OutageMax, and call tell before each further attempt. It is for a
@@ -57,7 +59,7 @@ func (b *bucket) retry(ctx context.Context, try func() error) error {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-time.After(pause/2 + rand.N(pause)): // Parallel downloads must not return in one burst.
-			pause = min(2*pause, pauseMax)
+			pause = backoff.Next(pause, firstPause, pauseMax)
 		}
 	}
 }

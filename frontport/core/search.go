@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"valkey/internal/backoff"
 	"valkey/protocol/keep"
 )
 
@@ -252,7 +253,7 @@ func (q *search) fail(why error) {
 		// A new certificate makes a healthy server refuse every old link.
 		q.isHeld = q.isHeld || !errors.Is(why, errRetired)
 		q.due = p.Now + q.pause
-		q.pause = min(2*q.pause, idlePauseMax)
+		q.pause = backoff.Next(q.pause, DialPause, idlePauseMax)
 		if q.waitsSince != 0 {
 			q.pause = min(q.pause, p.Timeouts.Retry)
 		}

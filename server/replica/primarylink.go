@@ -8,6 +8,7 @@ import (
 
 	"valkey/configs"
 	"valkey/frontend/session"
+	"valkey/internal/backoff"
 	"valkey/internal/clock"
 	"valkey/server/cluster/routing"
 	"valkey/server/engine"
@@ -137,7 +138,7 @@ func (f *primaryLink) pauseAfter(err error) time.Duration {
 	if f.r.Config.MinSyncReplicas > 0 {
 		longest = strictRefusedPauseMax
 	}
-	return min(time.Second<<min(f.refusals-1, 8), longest)
+	return backoff.After(f.refusals-1, time.Second, longest)
 }
 
 // connection runs one connection to the primary: the handshake, a full sync if needed, and then the stream until an

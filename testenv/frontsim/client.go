@@ -2,6 +2,8 @@ package frontsim
 
 import (
 	"time"
+
+	"valkey/internal/backoff"
 )
 
 // client is an application with one connection at a time. When that ends, it goes on to its next front port.
@@ -86,7 +88,7 @@ func (c *client) connect() {
 
 // moveOn is called when the client's connection has ended.
 func (c *client) moveOn() {
-	pause := min(reconnectPauseMin<<min(c.failures, 10), reconnectPauseMax)
+	pause := backoff.After(c.failures, reconnectPauseMin, reconnectPauseMax)
 	if c.kind == sender {
 		pause = c.pauseMax
 	}

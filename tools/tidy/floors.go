@@ -40,7 +40,7 @@ var anyRoom = []string{
 	"internal/splitmix", "internal/textfile", "internal/wake", "internal/golden", "internal/crmath", "internal/searched",
 	"internal/clock", "protocol/syncset", "protocol/outlook", "protocol/keep", "frontend/netloop/flow",
 	"protocol/mux", "frontend/timers", "internal/bytequeue", "protocol/shardlist", "frontend/rejoin", "frontend/absence",
-	"protocol/archival",
+	"protocol/archival", "internal/backoff",
 }
 
 // controlPlane and dataPlane must not import each other. They share only frontend, protocol, configs and testenv.
@@ -99,6 +99,7 @@ var engineFeature = append([]string{"server/engine"}, engineParts...)
 // rooms is the table of import rules for all packages. If several paths match a package, the most specific one applies.
 var rooms = []room{
 	{path: "internal/invariant", floor: 0, may: []string{}},
+	{path: "internal/backoff", floor: 0, may: []string{}, pure: true},
 	{path: "internal/bytequeue", floor: 0, may: []string{}},
 	{path: "internal/crmath", floor: 0, may: []string{}, pure: true},
 	{path: "internal/double", floor: 0, may: []string{}, pure: true},

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"valkey/internal/backoff"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor/classify"
 	"valkey/sentinel/monitor/insync"
@@ -489,7 +490,7 @@ func (c *Chooser) Failed(tried bool) {
 		c.thenBest = ledger.Copy{Addr: best.Addr, RunID: best.RunID}
 	}
 	c.failedAt = f.Now
-	c.retryAt = f.Now + min(pauseMin<<min(c.failures, 16), limit)
+	c.retryAt = f.Now + backoff.After(c.failures, pauseMin, limit)
 	c.failures++
 }
 

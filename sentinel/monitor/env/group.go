@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"time"
 
+	"valkey/internal/backoff"
 	"valkey/protocol/outlook"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/warning"
@@ -202,7 +203,7 @@ func (p *Proposer) Offer(records ...ledger.Record) {
 		if err != nil {
 			p.Pause(RetryDelay)
 		} else if p.changes == before {
-			p.Pause(min(RetryDelay<<min(p.refusals, 8), retryDelayMax))
+			p.Pause(backoff.After(p.refusals, RetryDelay, retryDelayMax))
 			p.refusals++
 			if p.refusals == refusalsMax {
 				p.Env.Log(warning.ProposalsRefused.With(p.Name))

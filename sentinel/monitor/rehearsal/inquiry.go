@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"valkey/internal/backoff"
 	"valkey/protocol/outlook"
 	"valkey/sentinel/monitor/observe"
 	"valkey/sentinel/warning"
@@ -86,7 +87,7 @@ func (q *inquiry) advance() (over bool) {
 // untried.
 func (q *inquiry) read(r observe.Reply) {
 	q.waiting = false
-	q.pause = min(max(2*q.pause, askAgainMin), askAgainMax)
+	q.pause = backoff.Next(q.pause, askAgainMin, askAgainMax)
 	q.askAt = q.server.Fleet.Now + q.pause
 	for i, runID := range q.targets {
 		switch {

@@ -18,6 +18,7 @@ import (
 	"slices"
 	"time"
 
+	"valkey/internal/backoff"
 	"valkey/protocol/outlook"
 	"valkey/sentinel/monitor/classify"
 	"valkey/sentinel/monitor/env"
@@ -341,7 +342,7 @@ func (r *Rehearsal) advance() {
 	pause := max(periodMin, time.Duration(r.pacer.Fleets)*periodPerFleet)
 	if gaps := r.Gaps(); len(gaps) > 0 {
 		r.explainHangUps(gaps)
-		r.retry = min(max(2*r.retry, retryMin), periodMin)
+		r.retry = backoff.Next(r.retry, retryMin, periodMin)
 		pause = r.retry
 	} else {
 		r.retry = 0

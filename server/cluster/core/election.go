@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"valkey/internal/backoff"
 	"valkey/internal/clock"
 	"valkey/server/cluster/wire"
 )
@@ -258,7 +259,7 @@ func (e *election) denied(voter *member, d wire.Denial) {
 	}
 	if possible < e.needed() {
 		n.note(Notice, "Too many votes were denied in epoch %d; another election follows", e.epoch)
-		pauseMs := min(int64(2*TickMs)<<min(e.defeats, defeatsMax), e.attemptMs())
+		pauseMs := backoff.After(min(e.defeats, defeatsMax), 2*TickMs, e.attemptMs())
 		*e = election{n: n, early: e.early, defeats: e.defeats + 1, retryMs: n.now.inMs(1 + n.below(pauseMs))}
 	}
 }

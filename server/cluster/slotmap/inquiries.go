@@ -3,6 +3,7 @@ package slotmap
 import (
 	"slices"
 
+	"valkey/internal/backoff"
 	"valkey/internal/clock"
 	"valkey/internal/slot"
 )
@@ -146,7 +147,7 @@ func (is *inquiries) compareAgain(except string) {
 func (is *inquiries) failed(nowMs clock.Instant, q *Question) {
 	if i := is.of(q.Shard); i.open == q {
 		i.open = nil
-		i.pauseMs = min(max(2*i.pauseMs, retryLeastMs), retryMostMs)
+		i.pauseMs = backoff.Next(i.pauseMs, retryLeastMs, retryMostMs)
 		i.retryMs = nowMs.AddMs(i.pauseMs)
 	}
 }

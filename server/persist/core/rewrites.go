@@ -1,6 +1,9 @@
 package core
 
-import "valkey/internal/clock"
+import (
+	"valkey/internal/backoff"
+	"valkey/internal/clock"
+)
 
 // Log is the state of the AOF and its rewrite.
 type Log struct {
@@ -139,7 +142,7 @@ func (s *Schedule) limited() bool {
 		l.resumesAt = s.now.Instant().AddMs(baselessDelayMs)
 		return true
 	case l.resumesAt == 0:
-		l.delayMin = min(max(l.delayMin*2, 1), rewriteDelayMax)
+		l.delayMin = backoff.Next(l.delayMin, 1, rewriteDelayMax)
 		l.resumesAt = s.now.Instant().AddMs(l.delayMin * 60_000)
 		// Matched by Valkey's tests: "triggered the limit".
 		s.warn("Failed AOF rewrites have triggered the limit on retries; the next one is in %d min", l.delayMin)

@@ -1,6 +1,10 @@
 package core
 
-import "time"
+import (
+	"time"
+
+	"valkey/internal/backoff"
+)
 
 // A primary of Redis or Valkey forks for each full sync, which stalls its clients and may double its memory. So full
 // syncs that keep failing there become rarer. Ours does not fork, and its writes may be waiting for the replica.
@@ -38,5 +42,5 @@ func (r *Replica) backOff(ev Lost) time.Duration {
 		return 0
 	}
 	longest := min(max(backoffShort, 2*(r.now-r.copyAt)), backoffMax)
-	return min(backoffFirst<<min(r.failedSyncs-failuresFree-1, 8), longest)
+	return backoff.After(r.failedSyncs-failuresFree-1, backoffFirst, longest)
 }

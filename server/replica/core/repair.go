@@ -1,6 +1,10 @@
 package core
 
-import "time"
+import (
+	"time"
+
+	"valkey/internal/backoff"
+)
 
 // Repairs paces the full syncs that a replica takes because a command of its primary has failed on it. The first one is
 // due at once. If the failure keeps coming back, they get rarer, as each costs the primary a snapshot.
@@ -33,6 +37,6 @@ func (r *Repairs) Begin(now time.Duration, strict bool) bool {
 	if healed := since > 2*pauses.longest; healed {
 		r.pause = 0
 	}
-	r.last, r.pause = now, min(max(2*r.pause, pauses.first), pauses.longest)
+	r.last, r.pause = now, backoff.Next(r.pause, pauses.first, pauses.longest)
 	return true
 }
