@@ -69,6 +69,9 @@ func planShardAdd(ctx context.Context, r *runner, args []string) (*plan, error) 
 	if err := t.checkServers(p); err != nil {
 		return nil, err
 	}
+	if err := t.checkTellShardPorts(); err != nil {
+		return nil, err
+	}
 	watch, err := t.newWatch(p)
 	if err != nil {
 		return nil, err

@@ -52,6 +52,24 @@ func (t *addition) checkServers(p *plan) error {
 	return nil
 }
 
+// checkTellShardPorts refuses a new shard whose servers would send the clients of a cluster's front port past it.
+// Libraries ask any shard for the slots, even one that has none.
+func (t *addition) checkTellShardPorts() error {
+	if t.model == nil || t.isShard() || t.isForgotten() {
+		return nil
+	}
+	ports := frontPortsAt(t.dir.presentSentinels(), t.model.name)
+	at := slices.IndexFunc(ports, func(p sentinels.FrontPort) bool { return p.ServesCluster })
+	for _, n := range t.listed {
+		// Only sentinels are told of the ability itself. This field came with the same release.
+		if at >= 0 && n.Info["absent_clients"] == "" {
+			return fmt.Errorf("%s is too old for --cluster, and would send the clients of the front port on %s past it: "+
+				"upgrade that server", n, ports[at].IP)
+		}
+	}
+	return nil
+}
+
 // checkUnwatched refuses servers that the sentinels know under another primary's name. If they already watch t.name, it
 // sets t.watched.
 func (t *addition) checkUnwatched() error {

@@ -298,21 +298,49 @@ func TestOlderServersAreReportedForBypassingTheFrontPort(t *testing.T) {
 	loads.verifyReplies(t)
 }
 
-func TestLibrariesAreShownNoShardWithoutSlots(t *testing.T) {
+// go-redis may close its connections to a node that it knows only from MOVED, and then repeats their commands.
+func TestLibrariesAreShownAShardFromItsAdditionToItsRemoval(t *testing.T) {
 	t.Parallel()
 	g := startGrowing(t)
 	s := g.front
 	s.leadsTo(g.Fleet, g.addShard("two"))
-	empty := replyOf(s.at(1), "CLUSTER", "MYID")
-	for _, port := range []*ha.Node{s.at(0), s.at(1)} {
-		says(t, port, empty, "CLUSTER", "NODES")
-		says(t, port, replyOf(s.at(0), "CLUSTER", "MYID"), "CLUSTER", "SHARDS")
-		if shards := replyOf(port, "CLUSTER", "SHARDS"); strings.Contains(shards, empty) {
-			t.Errorf("%s shows the empty shard: %s", port.Addr, shards)
-		}
+	first, empty := replyOf(s.at(0), "CLUSTER", "MYID"), replyOf(s.at(1), "CLUSTER", "MYID")
+	ports := []*ha.Node{s.at(0), s.at(1)}
+	for _, port := range ports {
+		says(t, port, first, "CLUSTER", "SHARDS")
+		says(t, port, empty, "CLUSTER", "SHARDS")
 	}
-	g.succeeds("rebalance", "--yes")
-	says(t, s.at(0), empty, "CLUSTER", "SHARDS")
+	g.succeeds("shard", "remove", "two")
+	for _, port := range ports {
+		testenv.Eventually(t, testenv.Patience, port.Addr+" shows only the shard that stays", func() bool {
+			shards := replyOf(port, "CLUSTER", "SHARDS")
+			return strings.Contains(shards, first) && !strings.Contains(shards, empty)
+		})
+	}
+}
+
+func TestShardAddRefusesServersThatWouldBypassTheFrontPort(t *testing.T) {
+	t.Parallel()
+	release, err := filepath.Abs(releaseWithoutPairs(t))
+	noError(t, err)
+	g := startGrowing(t)
+	g.front.leadsTo(g.Fleet)
+	two := g.StartSpare(t, "two")
+	old := two.Servers[2]
+	noError(t, two.Kill(syscall.SIGTERM, old))
+	old.Program = filepath.Join(release, "valkey-server")
+	noError(t, two.Start(old))
+	says(t, old, "master_link_status:up", "INFO", "replication")
+	for _, n := range g.Sentinels {
+		says(t, n, strconv.Itoa(g.front.first), "SENTINEL", "FRONT-PORTS", ha.Name)
+	}
+	add := append([]string{"shard", "add", "two"}, ha.Cluster(two.Servers).Addrs()...)
+	g.fails(old.Addr+" is too old for --cluster", add...)
+	noError(t, two.Kill(syscall.SIGTERM, old))
+	old.Program = ""
+	noError(t, two.Start(old))
+	says(t, old, "master_link_status:up", "INFO", "replication")
+	g.succeeds(add...)
 }
 
 func TestFrontPortWithoutClusterIsReported(t *testing.T) {

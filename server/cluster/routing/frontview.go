@@ -114,6 +114,12 @@ func ViewOf(c *engine.Call) *topology.View {
 	return r.frontOf(cl).view(r.view, AddressesOf(c).TLS)
 }
 
+// IsRemovedFor reports whether the front port of c's caller has been told that this node's shard is removed.
+func IsRemovedFor(c *engine.Call) bool {
+	cl := c.Caller()
+	return cl.HasShardPorts() && Of(c.Server).frontOf(cl).isRemoved
+}
+
 // view turns each shard of actual into one node, which never fails and never changes its address or ID. The slots of a
 // shard without a port are shown as this node's, which refuses them with the cause. Libraries would not start if
 // slots were missing.

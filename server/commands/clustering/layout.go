@@ -157,10 +157,10 @@ func (l layout) server(n *topology.Node) {
 func listShards(c *engine.Call) error {
 	l := layoutFor(c)
 	nodes := slices.Clone(l.view.Nodes)
-	// A library keeps each listed node, and may ask it for the slots. A shard without slots may be about to be removed, or
-	// be of a release that would send the client past its front port.
-	if c.Caller().HasShardPorts() && len(l.view.Runs) > 0 {
-		nodes = slices.DeleteFunc(nodes, func(n *topology.Node) bool { return n.Slots.Empty() })
+	// A library keeps each listed node, and a removed shard's port is about to close. Other shards without slots have to be
+	// listed: go-redis may close its connections to a node that it knows only from MOVED, and repeat their commands.
+	if routing.IsRemovedFor(c) {
+		nodes = slices.DeleteFunc(nodes, func(n *topology.Node) bool { return n == l.view.Myself })
 	}
 	slices.SortStableFunc(nodes, func(a, b *topology.Node) int { return cmp.Compare(a.ShardID, b.ShardID) })
 	all, count := l.Later(), 0
