@@ -32,6 +32,8 @@ type promise struct {
 	Unchecked []string `json:"unchecked"`
 	// LongCommand is the longest recent command that has outlasted the recovery time, or null.
 	LongCommand *longCommand `json:"long-command"`
+
+	isOfShard bool
 }
 
 // String is the line of `status`.
@@ -40,6 +42,9 @@ func (p promise) String() (text string) {
 	case p.ExactlyOnce:
 		text = fmt.Sprintf("exactly once through any single fault, for clients with timeouts above %d ms behind a front "+
 			"port that keeps sessions (%d connected)", p.RecoverWithinMs, p.Sessions)
+		if p.isOfShard { // The sentinels warn of a lack only once some front port has had the option.
+			text += "; cluster clients need it to have --cluster"
+		}
 	case len(p.Missing) > 0:
 		text = "a fault can lose or repeat commands; missing for exactly once: " + strings.Join(p.Missing, ", ")
 	default:
@@ -64,6 +69,7 @@ func (p *promise) lack(what string, addresses []string, asked int) {
 
 func (v *survey) promise() promise {
 	p := promise{Missing: []string{}, Unchecked: []string{}, Sessions: v.servers[0].info.Int("sync_covered_sessions")}
+	p.isOfShard = v.primary["shard-id"] != ""
 	v.checkServers(&p)
 	v.checkSentinels(&p)
 	v.checkSpare(&p)

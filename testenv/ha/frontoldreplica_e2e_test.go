@@ -44,6 +44,7 @@ func TestOlderReplicaIsReportedBeforeItBypassesTheFrontPort(t *testing.T) {
 		}))
 	}
 	awaitOutput(ha.Name+": "+promise, "status") // No front port needs more of the replica yet.
+	awaitOutput("cluster clients need it to have --cluster", "status")
 	awaitOutput("No gap was found", "check")
 
 	startClusterFront(t, target, reservePorts(t))
