@@ -150,7 +150,7 @@ func TestReplicaThatNeverReads(t *testing.T) {
 		p.Do("SET", "k"+strconv.Itoa(i%4), value)
 	}
 	testenv.Eventually(t, deadline, "the replica is dropped", func() bool {
-		return info(t, p, "client_output_buffer_limit_disconnections") == 1
+		return info(t, p, "client_output_buffer_limit_disconnections") >= 1 // It may return, and be dropped again.
 	})
 	if mb := resident(t, primary) >> 20; mb > 150 {
 		t.Errorf("%d MB are resident", mb)
