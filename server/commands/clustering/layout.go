@@ -157,7 +157,7 @@ func (l layout) server(n *topology.Node) {
 func listShards(c *engine.Call) error {
 	l := layoutFor(c)
 	nodes := slices.Clone(l.view.Nodes)
-	// A library keeps each listed node, and a removed shard's port is about to close. Other shards without slots have to be
+	// A library keeps each listed node, and a removed shard's port is about to close. Other shards without slots must be
 	// listed: go-redis may close its connections to a node that it knows only from MOVED, and repeat their commands.
 	if routing.IsRemovedFor(c) {
 		nodes = slices.DeleteFunc(nodes, func(n *topology.Node) bool { return n == l.view.Myself })
