@@ -35,6 +35,8 @@ type PortRange interface {
 	Listen(port uint16) (net.Listener, error)
 	// Drop gives a port up, apart from the listeners that Listen has returned.
 	Drop(port uint16)
+	// DropAbove is Drop for every higher port.
+	DropAbove(port uint16)
 	// Offer lets the next process take the ports over.
 	Offer()
 	// Release gives the ports up, apart from the listeners that Listen has returned.
@@ -59,6 +61,9 @@ type cluster struct {
 	report atomic.Pointer[checkin.Cluster]
 	// maxClients is the limit of each port. Clients that wait for one shard must not take the files of the others.
 	maxClients atomic.Int64
+	// allClientsMax limits the sum, since a port keeps the clients that it has when its share shrinks. It is 0 until a
+	// share has shrunk.
+	allClientsMax atomic.Int64
 
 	// mu guards the rest, and the calls of options.Ranges.
 	mu sync.Mutex
@@ -67,6 +72,8 @@ type cluster struct {
 	phase  clusterPhase
 	// first is set only while the phase is accepting.
 	first firstSockets
+	// trimAt is when to give up the ports beyond the list that a reload has brought. It is zero if that is not pending.
+	trimAt time.Time
 }
 
 type clusterPhase uint8
@@ -145,6 +152,7 @@ func (c *cluster) review() {
 	c.tellServers(list)
 	if c.phase == accepting {
 		c.acceptAtNewPorts()
+		c.trim()
 	}
 	c.report.Store(c.describe(list))
 }
@@ -260,11 +268,28 @@ func (c *cluster) fitTo(ports int) {
 		c.options.FitLoops(min(ports, busyPortsMax) * o.Threads)
 	}
 	share := max(1, (fileLimit()-reservedFiles)/ports-filesPerPort*o.Threads)
+	if share < o.MaxClients {
+		c.allClientsMax.Store(int64(share * ports))
+	}
 	if share < int(c.maxClients.Load()) {
 		c.maxClients.Store(int64(share))
 		o.Log.Warn().Int("maxclients", share).Int("open_files", fileLimit()).
 			Msg("The limit on open files lowers maxclients of each shard; raise it with ulimit -n or LimitNOFILE")
 	}
+}
+
+// maxClientsOf returns how many clients f may have now.
+func (c *cluster) maxClientsOf(f *port) int64 {
+	share, left := c.maxClients.Load(), c.allClientsMax.Load()
+	if left == 0 {
+		return share
+	}
+	for _, other := range c.service.ports() {
+		if other != f {
+			left -= other.stats.clients.Load()
+		}
+	}
+	return max(min(share, left), 0)
 }
 
 // findTaken asks the newest process whether it has the ports of the shards added since this one was released.
@@ -316,6 +341,19 @@ func (c *cluster) acceptAtNewPorts() {
 	}
 }
 
+// trim closes the ports that only the former process had, as after a reload for a cluster with fewer shards. Clients
+// would hang there.
+func (c *cluster) trim() {
+	last := c.number(len(c.places) - 1)
+	if c.trimAt.IsZero() || time.Now().Before(c.trimAt) || last == 0 {
+		return
+	}
+	c.trimAt = time.Time{}
+	for _, r := range c.options.Ranges {
+		r.DropAbove(last)
+	}
+}
+
 // describe says which shards are served. The newest process reports for itself whether it reaches a shard's primary.
 func (c *cluster) describe(list *shardlist.Ports) *checkin.Cluster {
 	report := &checkin.Cluster{Version: list.Version}
@@ -333,6 +371,7 @@ func (c *cluster) beginAccepting(listeners []net.Listener) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.phase, c.first = accepting, duplicateAll(listeners)
+	c.trimAt = time.Now().Add(trimAfter)
 	first := c.places[0]
 	first.port, first.listeners = c.service.ports()[0], listeners
 	if c.first.listen() != nil {

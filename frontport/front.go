@@ -188,7 +188,7 @@ func (f *port) stopAccepting() {
 
 func (f *port) maxClients() int64 {
 	if f.cluster != nil {
-		return f.cluster.maxClients.Load()
+		return f.cluster.maxClientsOf(f)
 	}
 	return int64(f.options.MaxClients)
 }

@@ -89,6 +89,17 @@ func (r *portRange) Drop(port uint16) {
 	}
 }
 
+func (r *portRange) DropAbove(port uint16) {
+	r.mu.Lock()
+	names := slices.Collect(maps.Keys(r.held))
+	r.mu.Unlock()
+	for _, name := range names {
+		if held, err := strconv.ParseUint(name, 10, 16); err == nil && uint16(held) > port {
+			r.Drop(uint16(held))
+		}
+	}
+}
+
 // listen returns a listener on the socket that is held under name. It opens the socket on first use.
 func (r *portRange) listen(name string, open func() (net.Listener, error)) (net.Listener, error) {
 	r.mu.Lock()
