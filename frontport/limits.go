@@ -51,7 +51,7 @@ const (
 	reviewPortsEvery = 500 * time.Millisecond
 	// reopenEvery is the least pause between two attempts to open a port. It is met by every second look.
 	reopenEvery = 900 * time.Millisecond
-	// trimAfter lets a new process hear of the newest shards, in case its first list has come from a sentinel that lags.
+	// trimAfter is the delay before a new process closes surplus ports, since its first list of shards may be stale.
 	trimAfter = 3 * time.Second
 	// hangUpPause is how long a port without a shard keeps a new client, until that port is closed. Some libraries
 	// connect again at once after a connection that was accepted.

@@ -182,7 +182,7 @@ func TestDryRunsOfARemovalAssignNoPorts(t *testing.T) {
 	t.Parallel()
 	c := ha.StartStrictCluster(t, ha.Options{}, 2)
 	op := &operator{Fleet: c.Shards[0], t: t, cli: testenv.Ours.Tool(t, "valkey-cli")}
-	// The sentinels assign ports to whoever keeps asking for them. With the question denied, ACL LOG records each one.
+	// Repeated FRONT-SHARDS calls make the sentinels assign ports. With the command denied, ACL LOG records each call.
 	for _, n := range op.Sentinels {
 		wantReply(t, n, "OK", "ACL", "SETUSER", "default", "-sentinel|front-shards")
 	}
