@@ -170,7 +170,7 @@ lint: ## golangci-lint, which includes go vet, and the repository's manners
 	@# cgo's cached output names its source by the full path, which linters open. The flag keeps each clone's apart.
 	$(call hosted,CGO_CPPFLAGS='"-I$(CURDIR)"' $(call with_cgo,$(LINTER)) run $(HOSTED))
 	$(LINTER) run --build-tags image ./cmd/valkey-server ./cmd/internal/program
-	go test -vet=off -timeout 0 ./tools/tidy
+	go test -vet=off -count=1 -timeout 0 ./tools/tidy
 
 .PHONY: vulnerabilities
 vulnerabilities: ## govulncheck: known vulnerabilities in code that the programs call (VULNDB=<URL of the database>, or off)
@@ -186,7 +186,8 @@ check-files: ## fmt, tidy and generate; fails when they changed a file
 
 .PHONY: test
 test: ## unit tests and scripts; about five minutes
-	$(call tests,test) $(ALL)
+	@# Go's test cache ignores files outside a test's module, and the harnesses and the tools read the whole repository.
+	$(call tests,test) -count=1 $(ALL)
 	$(call hosted,$(call with_cgo,$(call tests,test)) $(HOSTED))
 
 .PHONY: test-race race
