@@ -18,7 +18,7 @@ func (f *follower) publishContact() {
 		scene = scene.OfRemovedShard(f.tracker.WasDown(scene.Primary))
 	}
 	f.port.prober.follow(scene)
-	if before := f.contact.Swap(c); c.IsStranded && !before.IsStranded {
+	if before := f.contact.Swap(c); c.IsStranded && !before.IsStranded && !f.awaitsFirstList() {
 		f.log.Error().Str("cause", f.tracker.Troubles()).Msg("No sentinel is in reach, so a failover would not be followed")
 	}
 	if learned := f.tracker.GivenUp(); learned != nil {

@@ -67,6 +67,11 @@ func (f *follower) awaitsShards(s *source) bool {
 	return f.isLeader() && (s.shards == nil || s.shards.Version == 0 && s.shards.Cluster() != "")
 }
 
+// awaitsFirstList reports whether a sentinel answers, but has no list of ports yet. The log has its reason.
+func (f *follower) awaitsFirstList() bool {
+	return slices.ContainsFunc(f.sources, func(s *source) bool { return s.shardsRefusal != "" })
+}
+
 // reviewShards is due before each route is published. It returns only once the ports of the first list are open, so
 // that no client is served before the servers can be told of them.
 func (f *follower) reviewShards() {

@@ -86,6 +86,9 @@ func TestClusterBehindAFrontPortNeverChanges(t *testing.T) {
 	c := ha.StartStrictCluster(t, ha.Options{Shipped: true, NoFront: true}, 2)
 	s := startClusterFront(t, c.Shards[1], reservePorts(t), "--name", c.Shards[1].Name())
 	s.leadsTo(c.Shards[1], c.Shards[0])
+	if log := s.Log(); strings.Contains(log, "No sentinel is in reach") {
+		t.Errorf("the wait for the first list of ports is logged as an outage:\n%s", log)
+	}
 	picture := func() string {
 		return replyOf(s.at(0), "CLUSTER", "SLOTS") + replyOf(s.at(1), "CLUSTER", "NODES") +
 			replyOf(s.at(1), "CLUSTER", "MYID")
