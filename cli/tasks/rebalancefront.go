@@ -36,7 +36,11 @@ func (t *reshaping) describeUnserving(p sentinels.FrontPort, target *strictShard
 	for _, there := range frontPortsAt(t.dir.presentSentinels(), target.name) {
 		// A former process has no port for a new shard, and leaves that to its successor.
 		if there.ID == p.ID || p.IsFormer && there.IP == p.IP && slices.Contains(there.UnservedShards, target.name) {
-			return fmt.Sprintf("the front port at %s does not serve %s (it %s)", there.Address(), target.name, there.Text)
+			text := there.Text
+			if there.Warning == "" { // The sentinels warn only after several failed probes.
+				text = "has not reported that it reaches that shard's primary, and " + text
+			}
+			return fmt.Sprintf("the front port at %s does not serve %s (it %s)", there.Address(), target.name, text)
 		}
 	}
 	return fmt.Sprintf("the front port on %s does not serve %s", p.IP, target.name)
