@@ -56,6 +56,19 @@ func (w *world) obstacle(c Conditions) string {
 	return reason
 }
 
+func TestNewPrimaryIsNotJudgedByItsProbeAsALoadingReplica(t *testing.T) {
+	scene := plain
+	scene.UsesTLS = true
+	w := newWorld(scene)
+	w.results["b"] = Refusing
+	w.pass(2*DoubtEvery, nil)
+	w.results["b"], w.scene.Primary = Serving, "b"
+	w.pass(DoubtEvery, nil)
+	if _, isReached := w.Reached(w.now)["b"]; !isReached {
+		t.Errorf("the new primary counts as unreached after %d probes", w.probes["b"])
+	}
+}
+
 func TestProbesAreRareWithoutAReason(t *testing.T) {
 	for name, c := range map[string]struct {
 		scene       Scene

@@ -130,6 +130,9 @@ func (t *Table) Follow(scene Scene, now time.Duration) {
 	}
 	if scene.Primary != before.Primary {
 		t.passFailureOn(before.Primary, now)
+		if p := t.paths[scene.Primary]; p != nil && p.last.Result > Unavailable { // It may have been loading.
+			t.Doubt(DoubtEvery)
+		}
 	}
 	if scene.isRemoved && !before.isRemoved {
 		t.noteRemoval(now)
