@@ -192,6 +192,8 @@ func (a *frontArgs) checkCluster() error {
 		return errors.New("--cluster takes no --unixsocket, since a cluster's clients find the shards by TCP ports")
 	case a.announceHost != "" && !hosts.IsHost(a.announceHost, true):
 		return fmt.Errorf("--announce-host: %q is no host name or IP address", a.announceHost)
+	case net.ParseIP(a.announceHost).IsUnspecified():
+		return fmt.Errorf("--announce-host: clients cannot connect to %s; give the address that they use", a.announceHost)
 	}
 	return nil
 }

@@ -38,6 +38,7 @@ func TestFrontRefusesBadOptions(t *testing.T) {
 		valid + "--announce-replica":       "needs --cluster",
 		cluster + "--unixsocket s":         "takes no --unixsocket",
 		cluster + "--announce-host h:1":    `"h:1" is no host name`,
+		cluster + "--announce-host ::":     "cannot connect to ::",
 		valid + "--cacert ca.crt":          "need --tls",
 		valid + "--tls --cacert ca.crt":    "ca.crt",
 	} {
