@@ -1,6 +1,7 @@
 package sockets
 
 import (
+	"net"
 	"syscall"
 	"time"
 
@@ -38,6 +39,22 @@ func SendRate(fd int32) uint64 {
 func LimitUnsent(fd int32, bytes int) {
 	// A failure only leaves the socket's queue longer.
 	_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, bytes)
+}
+
+// LimitSilence makes a TCP connection, which may carry TLS, fail once its data has been undelivered for d.
+func LimitSilence(conn net.Conn, d time.Duration) {
+	if layer, ok := conn.(interface{ NetConn() net.Conn }); ok {
+		conn = layer.NetConn()
+	}
+	tcp, ok := conn.(*net.TCPConn)
+	if !ok {
+		return
+	}
+	if socket, err := tcp.SyscallConn(); err == nil {
+		_ = socket.Control(func(fd uintptr) { // A failure leaves the kernel's limit.
+			_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(d.Milliseconds()))
+		})
+	}
 }
 
 // smallSegmentBytes is the TCP payload of a packet that every IPv4 host must take.

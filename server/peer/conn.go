@@ -21,10 +21,11 @@ var errNoAddress = errors.New("the address of the node is unknown")
 
 // Access holds the address and credentials for connecting to a server.
 type Access struct {
-	Address        string      // host:port
-	Source         string      // the local IP address; empty for any
-	TLS            *tls.Config // nil for plain TCP
-	User, Password string      // without a password, no AUTH is sent
+	Address        string        // host:port
+	Source         string        // the local IP address; empty for any
+	TLS            *tls.Config   // nil for plain TCP
+	User, Password string        // without a password, no AUTH is sent
+	DialMax        time.Duration // 0 leaves the limit to the context
 }
 
 // Conn is a connection to a server. One goroutine may read it while another writes.
@@ -37,6 +38,11 @@ type Conn struct {
 func (a Access) Dial(ctx context.Context) (*Conn, error) {
 	if host, _, _ := net.SplitHostPort(a.Address); host == "" {
 		return nil, errNoAddress
+	}
+	if a.DialMax > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, a.DialMax)
+		defer cancel()
 	}
 	conn, err := shell.Dial(ctx, a.Address, a.Source, a.TLS)
 	if err != nil {

@@ -1,11 +1,13 @@
 package peer_test
 
 import (
+	"context"
 	"errors"
 	"net"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"valkey/frontend/resp"
 	"valkey/server/peer"
@@ -77,5 +79,31 @@ func TestAnUnknownHostIsNotThisMachine(t *testing.T) {
 	access := peer.Access{Address: strings.TrimPrefix(address, "127.0.0.1"), Password: "p"}
 	if _, err := peer.NewPool().Do(t.Context(), access, 0, []string{"PING"}); err == nil || len(heard) > 0 {
 		t.Errorf("%v; the server got %q", err, taken(heard))
+	}
+}
+
+func TestAPoolReplacesAKeptConnectionThatDeliversNothing(t *testing.T) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	go func() { // ends with the listener
+		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
+			defer conn.Close()
+			if _, err := resp.NewReader(conn).Read(); err == nil { // Each connection is read only once.
+				_, _ = conn.Write([]byte("+OK\r\n")) // If the write fails, so does the client's test.
+			}
+		}
+	}()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	pool := peer.NewPool()
+	defer pool.Close()
+	const beyondBuffers = 32 << 20
+	for _, word := range []string{"", strings.Repeat("x", beyondBuffers)} {
+		if _, err := pool.Do(ctx, peer.Access{Address: l.Addr().String()}, 0, []string{"ECHO", word}); err != nil {
+			t.Fatal(err)
+		}
 	}
 }

@@ -4,12 +4,19 @@ import (
 	"context"
 	"errors"
 	"strconv"
+	"time"
 
 	"valkey/frontend/resp"
+	"valkey/internal/sockets"
 )
 
-// idleMax is how many unused connections a Pool keeps.
-const idleMax = 8
+const (
+	// idleMax is how many unused connections a Pool keeps.
+	idleMax = 8
+	// keptSilenceMax is how long the other machine may leave a request on a kept connection unacknowledged. A firewall may
+	// have forgotten the connection, and a new one costs little.
+	keptSilenceMax = 500 * time.Millisecond
+)
 
 // Pool keeps connections to one server for reuse. Any goroutine may use it.
 type Pool struct {
@@ -18,8 +25,8 @@ type Pool struct {
 
 type pooled struct {
 	*Conn
-	loggedIn bool
-	db       int
+	loggedIn, wasKept bool
+	db                int
 }
 
 // NewPool returns an empty pool.
@@ -49,6 +56,7 @@ func (p *Pool) Do(ctx context.Context, a Access, db int, command []string) (resp
 		if _, answered := errors.AsType[resp.Error](err); err == nil || answered || ctx.Err() != nil {
 			return v, err
 		}
+		p.Close() // The others are likely to be dead too.
 	}
 	conn, err := a.Dial(ctx)
 	if err != nil {
@@ -71,6 +79,10 @@ func (p *Pool) use(ctx context.Context, c *pooled, a Access, db int, command []s
 }
 
 func (p *Pool) keep(c *pooled) bool {
+	if !c.wasKept {
+		c.wasKept = true
+		sockets.LimitSilence(c.Conn.Conn, keptSilenceMax)
+	}
 	select {
 	case p.idle <- c:
 		return true
