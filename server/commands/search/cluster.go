@@ -14,50 +14,73 @@ import (
 	"valkey/server/peer"
 )
 
-// target is a cluster node to which a command sends requests. It is created under the engine lock, and used outside it.
+// target is a cluster node to which a command sends requests. It is created under the engine lock, and used outside it
+// by one goroutine at a time.
 type target struct {
-	node    *topology.Node
-	address string
-	// peer holds the connections to the node. It is nil if the target is this node.
-	peer   *peer.Pool
-	access peer.Access
+	module *module
+	node   *topology.Node
+	// route leads to node, or to its successor after a failover.
+	route
+	persistence persistence
+	// retries counts the requests that were sent again, perhaps to another process.
+	retries int
 	// behind is module.spreading as it was when the target was made. Unless it is nil, requests wait for it to close, so
 	// that they do not overtake an earlier change of the definitions.
 	behind <-chan struct{}
 }
 
-// targets returns the nodes that want accepts, in an order that is the same on every node.
-func (m *module) targets(want func(*topology.Node) bool) (list []*target) {
+// route is the way to a node.
+type route struct {
+	address string
+	// peer holds the connections to the node. It is nil for this node.
+	peer      *remote
+	access    peer.Access
+	hasFailed bool
+}
+
+// targets returns the nodes that want accepts, in an order that is the same on every node. isKept says that the
+// requests are for a client of a cluster's front port.
+func (m *module) targets(isKept bool, want func(*topology.Node) bool) (list []*target) {
 	v := routing.View(m.server)
-	c := m.server.Config
-	secured := m.server.Workers.NodeTLS()
-	known := make(map[string]*peer.Pool, len(v.Nodes))
+	known := make(map[string]*remote, len(v.Nodes))
 	for _, n := range v.Nodes {
-		port := n.TCPPort
-		if secured != nil {
-			port = n.TLSPort
-		}
-		t := &target{node: n, address: net.JoinHostPort(n.IP, strconv.Itoa(port)), behind: m.spreading}
+		r := route{address: m.addressOf(n)}
 		if n != v.Myself {
-			if t.peer = cmp.Or(known[t.address], m.peers[t.address]); t.peer == nil {
-				t.peer = peer.NewPool()
-			}
-			known[t.address] = t.peer
-			t.access = peer.Access{
-				Address: t.address, Source: c.BindSourceAddr, TLS: secured,
-				User: c.Primaryuser, Password: cmp.Or(c.Primaryauth, c.Requirepass),
-			}
+			r = m.routeTo(n)
+			known[r.address] = r.peer
 		}
 		if want(n) {
-			list = append(list, t)
+			list = append(list, &target{
+				module: m, node: n, route: r, persistence: m.persistenceFor(n, isKept), behind: m.spreading,
+			})
 		}
 	}
 	m.keepPeers(known)
 	return list
 }
 
+func (m *module) addressOf(n *topology.Node) string {
+	port := n.TCPPort
+	if m.server.Workers.NodeTLS() != nil {
+		port = n.TLSPort
+	}
+	return net.JoinHostPort(n.IP, strconv.Itoa(port))
+}
+
+// routeTo returns the way to another node.
+func (m *module) routeTo(n *topology.Node) route {
+	address, c := m.addressOf(n), m.server.Config
+	if m.peers[address] == nil {
+		m.peers[address] = &remote{Pool: peer.NewPool()}
+	}
+	return route{address: address, peer: m.peers[address], hasFailed: n.Failed, access: peer.Access{
+		Address: address, Source: c.BindSourceAddr, TLS: m.server.Workers.NodeTLS(),
+		User: c.Primaryuser, Password: cmp.Or(c.Primaryauth, c.Requirepass),
+	}}
+}
+
 // keepPeers makes kept the set of peer connection pools, and closes all others.
-func (m *module) keepPeers(kept map[string]*peer.Pool) {
+func (m *module) keepPeers(kept map[string]*remote) {
 	for address, p := range m.peers {
 		if kept[address] == nil {
 			// Close may write to the network, so it runs outside the engine lock.
@@ -75,9 +98,17 @@ func (m *module) Close() {
 	m.Registry.Close()
 }
 
-// do runs a command on another node.
+// do runs a command on another node, or on its successor.
 func (t *target) do(ctx context.Context, db int, command []string) (resp.Value, error) {
-	if t.node.Failed {
+	if t.persistence == staysWithNode {
+		return t.try(ctx, db, command)
+	}
+	return t.persist(ctx, db, command)
+}
+
+// try runs a command on the node that t.route leads to.
+func (t *target) try(ctx context.Context, db int, command []string) (resp.Value, error) {
+	if t.hasFailed {
 		return resp.Value{}, errNodeFailed
 	}
 	if t.behind != nil {
@@ -87,7 +118,11 @@ func (t *target) do(ctx context.Context, db int, command []string) (resp.Value, 
 			return resp.Value{}, errNodeSilent
 		}
 	}
-	v, err := t.peer.Do(ctx, t.access, db, command)
+	access := t.access
+	if t.persistence == awaitsShard {
+		access.DialMax = dialMax
+	}
+	v, err := t.peer.Do(ctx, access, db, command)
 	if err != nil && ctx.Err() != nil {
 		err = errNodeSilent
 	}

@@ -72,7 +72,14 @@ func (m *module) clusterInfo(
 	if !c.Server.Clustered() {
 		return errScope(scope)
 	}
-	targets := m.targets(func(n *topology.Node) bool { return !n.Replica || scope == "CLUSTER" && !n.Failed })
+	targets := m.targets(c.Client.HasShardPorts(), func(n *topology.Node) bool {
+		return !n.Replica || scope == "CLUSTER" && !n.Failed
+	})
+	if scope == "CLUSTER" {
+		for _, t := range targets {
+			t.persistence = staysWithNode // A successor would be counted twice.
+		}
+	}
 	turn := ix.Enter(search.Access{Partial: true})
 	db := ix.DB()
 	s := ix.Schema

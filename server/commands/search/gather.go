@@ -59,10 +59,10 @@ type round struct {
 
 // newRound prepares one attempt to answer req from all shards, using the current view of the cluster. The caller holds
 // the engine lock.
-func (m *module) newRound(req *request) *round {
+func (m *module) newRound(req *request, isKept bool) *round {
 	v := routing.View(m.server)
 	r := &round{
-		request: req, db: req.ix.DB(), targets: m.targets(shardsOf(v, req.ix)), own: v.Myself.Shard(),
+		request: req, db: req.ix.DB(), targets: m.targets(isKept, shardsOf(v, req.ix)), own: v.Myself.Shard(),
 		turn: req.ix.Enter(search.Access{}),
 	}
 	owned := 0
@@ -75,8 +75,8 @@ func (m *module) newRound(req *request) *round {
 
 // gather returns a finder that answers req from all shards, outside the engine lock. If a shard disagrees with this
 // node about its slots, keys could be missed or counted twice, so the finder retries until the timeout.
-func (m *module) gather(req *request) finder {
-	r := m.newRound(req)
+func (m *module) gather(req *request, isKept bool) finder {
+	r := m.newRound(req, isKept)
 	return func(ctx context.Context) (*search.Result, error) {
 		// Stop waiting for a silent shard early, to leave time to reply with the other shards' rows.
 		if req.options.someShards {
@@ -92,7 +92,7 @@ func (m *module) gather(req *request) finder {
 			}
 			select {
 			case <-time.After(retryPause):
-				m.server.Workers.Hold(func() { r = m.newRound(req) })
+				m.server.Workers.Hold(func() { r = m.newRound(req, isKept) })
 			case <-ctx.Done():
 				return nil, err
 			}

@@ -15,7 +15,6 @@ import (
 	"valkey/frontend/resp"
 	"valkey/server/engine"
 	"valkey/server/engine/observe"
-	"valkey/server/peer"
 	"valkey/server/search"
 	"valkey/server/search/schema"
 	"valkey/server/snapshot"
@@ -70,7 +69,7 @@ type module struct {
 	server *engine.Parts
 
 	// peers holds the connections to the other nodes, keyed by host:port.
-	peers   map[string]*peer.Pool
+	peers   map[string]*remote
 	rounds  rounds
 	queries queryCounts
 	cursors *cursors
@@ -81,7 +80,7 @@ type module struct {
 }
 
 func attach(e *engine.Engine) {
-	m := &module{Registry: search.Attach(e), server: &e.Parts}
+	m := &module{Registry: search.Attach(e), server: &e.Parts, peers: map[string]*remote{}}
 	m.cursors = attachCursors(e, m.Registry, &m.budget)
 	e.Observers.Add(observe.Observer{When: m.Indexed(), Memory: func() observe.Memory {
 		return observe.Memory{Streams: uint64(m.budget.used.Load())}

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"valkey/frontend/command"
-	"valkey/frontend/resp"
 	"valkey/server/engine"
 	"valkey/server/search"
 )
@@ -82,7 +81,7 @@ func (ch *change) purgeElsewhere(ix *search.Index) error {
 	if ch.outdated != nil {
 		return ch.outdated
 	}
-	targets := ch.m.targets(ch.m.otherPrimary)
+	targets := ch.targets()
 	for _, t := range targets {
 		if err := ch.silent[t.node.ID]; err != nil && !t.optional() {
 			return errShard(t, err)
@@ -93,15 +92,30 @@ func (ch *change) purgeElsewhere(ix *search.Index) error {
 	name := ix.Schema.Name
 	definition := definitionChecksum(ix.Schema)
 	ch.await(func(ctx context.Context, _ *progress) error {
-		_, errs := askAll(targets, func(t *target) (v resp.Value, err error) {
-			for first := true; err == nil && (first || v.Str != ""); first = false {
-				slice, cancel := context.WithTimeout(ctx, spreadTimeout)
-				v, err = t.do(slice, db, []string{shardCommand, "PURGE", name, definition, v.Str})
-				cancel()
-			}
-			return v, err
+		_, errs := askAll(targets, func(t *target) (struct{}, error) {
+			return struct{}{}, t.purge(ctx, db, name, definition)
 		})
 		return unspread(targets, errs)
 	})
 	return nil
+}
+
+// purge deletes the keys of an index on another shard.
+func (t *target) purge(ctx context.Context, db int, name, definition string) error {
+	for cursor := ""; ; {
+		slice, cancel := context.WithTimeout(ctx, spreadTimeout)
+		retries := t.retries
+		v, err := t.do(slice, db, []string{shardCommand, "PURGE", name, definition, cursor})
+		cancel()
+		switch {
+		case err != nil:
+			return err
+		case t.retries != retries: // A cursor means nothing to another process.
+			cursor = ""
+		case v.Str == "":
+			return nil
+		default:
+			cursor = v.Str
+		}
+	}
 }

@@ -82,7 +82,7 @@ func (m *module) finder(c *engine.Call, req *request) (finder, error) {
 	case inline(c):
 		return nil, errCannotWait
 	}
-	return m.gather(req), nil
+	return m.gather(req, c.Client.HasShardPorts()), nil
 }
 
 // search runs part, this node's share of the query, and returns its rows. An aggregation may read every document, so

@@ -81,7 +81,7 @@ func (m *module) beginVisit(nowMs clock.Instant) {
 	if due == nil {
 		return
 	}
-	t := m.targets(func(n *topology.Node) bool { return n == due })[0]
+	t := m.targets(false, func(n *topology.Node) bool { return n == due })[0]
 	dbs, complaint := m.Databases(), r.visits[due.ID].complaint
 	r.visiting = true
 	m.server.Workers.Go(func(ctx context.Context) {

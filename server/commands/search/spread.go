@@ -24,10 +24,15 @@ func (m *module) spreads(c *engine.Call) bool {
 		slices.ContainsFunc(routing.View(c.Server).Nodes, m.otherPrimary)
 }
 
+// targets returns the other shards' primaries.
+func (ch *change) targets() []*target {
+	return ch.m.targets(ch.c.Client.HasShardPorts(), ch.m.otherPrimary)
+}
+
 // consult fetches the other shards' versions of the index definitions and then runs the command again, so that the
 // command is validated against the definitions of the whole cluster.
 func (ch *change) consult() {
-	targets := ch.m.targets(ch.m.otherPrimary)
+	targets := ch.targets()
 	db := ch.db
 	digest := ch.m.Digest(ch.db)
 	ch.await(func(ctx context.Context, p *progress) error {
@@ -129,7 +134,7 @@ func (ch *change) announce(n notice) error {
 // any of them changed. A shard that did not answer earlier, in [change.consult], fails at once instead of being waited
 // for again.
 func (ch *change) sender(n notice) func(context.Context) (changed bool, err error) {
-	targets := ch.m.targets(ch.m.otherPrimary)
+	targets := ch.targets()
 	db := ch.db
 	silent := ch.silent
 	named := slices.DeleteFunc(ch.m.Versions(db), func(v search.Version) bool { return v.Name != n.name })

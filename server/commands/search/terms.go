@@ -120,7 +120,7 @@ func (m *module) findTerms(
 	}
 	var others []*target
 	if !alone {
-		others = m.targets(m.otherPrimary)
+		others = m.targets(c.Client.HasShardPorts(), m.otherPrimary)
 	}
 	turn := enter(c, ix)
 	db := ix.DB()
