@@ -60,6 +60,8 @@ type Registry struct {
 	view *topology.View
 	// served holds the slots whose keys are indexed: those that this shard owns or this node is importing.
 	served topology.Slots
+	// moves counts the changes of served, apart from those of slots that move key by key.
+	moves uint64
 
 	Counts Counts
 
@@ -275,11 +277,18 @@ func (r *Registry) followTopology() {
 	for i := range changed {
 		changed[i] = served[i] ^ r.served[i]
 	}
-	r.view, r.served = v, served
 	slots := slices.Collect(changed.All())
+	if slices.ContainsFunc(slots, func(n int) bool { return !movesByKeys(r.view, n) && !movesByKeys(v, n) }) {
+		r.moves++
+	}
+	r.view, r.served = v, served
 	for _, ix := range r.all {
 		ix.rescan(slots)
 	}
+}
+
+func movesByKeys(v *topology.View, n int) bool {
+	return v != nil && (v.Migrating[n] != nil || v.Importing[n] != nil)
 }
 
 // servedSlots returns the slots that this node's shard owns or that the node is importing. Outside a cluster, where v

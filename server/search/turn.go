@@ -28,6 +28,9 @@ type Turn struct {
 	pushed uint64
 	// partial is true if the command does not wait for the backfill, the initial indexing of existing keys.
 	partial bool
+	// moves is Registry.moves as it was at the start. It is valid only if maySeeMoves is set, which needs a cluster.
+	moves       uint64
+	maySeeMoves bool
 
 	opened chan struct{}
 	// batch is the number of the last batch that the worker must apply before the command reads.
@@ -55,7 +58,7 @@ func (ix *Index) Enter(a Access) *Turn {
 	ix.readers.resize(cmp.Or(int(r.server.Config.SearchReaderThreads), r.procs))
 	t := &Turn{
 		ix: ix, hold: func(f func()) { f() }, nowMs: r.server.Wall(), pushed: ix.dirty.pushed, partial: a.Partial,
-		opened: make(chan struct{}),
+		moves: r.moves, maySeeMoves: r.view != nil && !a.Inline, opened: make(chan struct{}),
 	}
 	if !a.Inline {
 		t.hold, t.pool = r.server.Workers.Hold, &ix.readers
@@ -137,6 +140,19 @@ func (t *Turn) giveUp() error {
 		}
 	})
 	return err
+}
+
+// HaveSlotsMoved reports whether this shard has gained or lost whole slots since the turn was taken. It takes the
+// engine lock.
+func (t *Turn) HaveSlotsMoved() (moved bool) {
+	r := t.ix.registry
+	if t.maySeeMoves {
+		t.hold(func() {
+			r.followTopology()
+			moved = r.moves != t.moves
+		})
+	}
+	return moved
 }
 
 // Report is an index's backfill progress and statistics.

@@ -69,6 +69,15 @@ func (c *claim) growBy(rows ...search.Row) error {
 	return nil
 }
 
+// mark returns a function that releases what is charged from now on. c may be nil.
+func (c *claim) mark() (release func()) {
+	if c == nil {
+		return func() {}
+	}
+	before := c.held.Load()
+	return func() { c.budget.used.Add(before - c.held.Swap(before)) }
+}
+
 // end releases all the memory that the command has charged to the budget. It returns err, replaced by the budget error
 // if the command failed because the budget was exceeded.
 func (c *claim) end(err error) error {

@@ -37,6 +37,7 @@ const (
 	errNodeFailed   = resp.Error("it has failed")
 	errNodeSilent   = resp.Error("it did not answer within the timeout")
 	errNodeGarbled  = resp.Error("its reply is malformed")
+	errKeysLeft     = resp.Error("TRYAGAIN The slot of the index has moved during the query")
 	errInconsistent = resp.Error("TRYAGAIN Index or slot consistency check failed")
 	errOtherSchema  = resp.Error("ERR the index has another definition here: drop it and create it again")
 	errNotHere      = resp.Error("ERR the index does not exist here: repeat its FT.CREATE on any primary")

@@ -85,17 +85,17 @@ func (m *module) gather(req *request, isKept bool) finder {
 			defer cancel()
 		}
 		for begun := time.Now(); ; {
+			release := req.claim.mark()
 			res, err := r.run(ctx)
 			_, altered := errors.AsType[alteredError](err)
 			if !errors.Is(err, errInconsistent) && (!altered || time.Since(begun) > settleTime) {
 				return res, err
 			}
-			select {
-			case <-time.After(retryPause):
-				m.server.Workers.Hold(func() { r = m.newRound(req, isKept) })
-			case <-ctx.Done():
+			release()
+			if !pause(ctx, retryPause) {
 				return nil, err
 			}
+			m.server.Workers.Hold(func() { r = m.newRound(req, isKept) })
 		}
 	}
 }
@@ -141,7 +141,11 @@ type alteredError struct{ error }
 
 func (r *round) ask(ctx context.Context, t *target, part *search.Request) (*search.Result, error) {
 	if t.node == r.own {
-		return r.search(ctx, r.turn, part)
+		res, err := r.search(ctx, r.turn, part)
+		if err == nil && r.options.consistent && r.turn.HaveSlotsMoved() {
+			return nil, errInconsistent
+		}
+		return res, err
 	}
 	v, err := t.do(ctx, r.db, rowsCommand(r.request, part, t.node))
 	var res *search.Result

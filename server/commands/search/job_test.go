@@ -22,6 +22,8 @@ type stage struct {
 	steps   chan step
 	// pause is the simulated time that passes before each step.
 	pause time.Duration
+	// during, unless nil, runs under the engine lock before the first step of the next query.
+	during func()
 }
 
 // step is a function that a job wants to run under the engine lock. The last step runs the job's command again, to send
@@ -34,7 +36,12 @@ type step struct {
 
 func newStage(t *testing.T, setup ...string) *stage {
 	t.Helper()
-	s := &stage{Server: newServer(t), ctx: t.Context(), steps: make(chan step)}
+	return stageOf(t, newServer(t), setup...)
+}
+
+func stageOf(t *testing.T, server *enginetest.Server, setup ...string) *stage {
+	t.Helper()
+	s := &stage{Server: server, ctx: t.Context(), steps: make(chan step)}
 	s.Engine.Workers = s
 	t.Cleanup(s.running.Wait)
 	s.do(setup...)
@@ -71,10 +78,14 @@ func (s *stage) query(line string, meanwhile ...string) string {
 		s.do(meanwhile...)
 		s.Engine.Lock()
 		s.Engine.Begin(s.Now())
+		if s.during != nil {
+			s.during()
+			s.during = nil
+		}
 		next.run()
 		s.Engine.Unlock()
 		close(next.done)
-		last = next.last
+		last = next.last && len(c.W.Buf) > 0 // Otherwise the command has started over.
 	}
 	reply := strings.Join(strings.Fields(string(c.W.Buf)), " ")
 	c.W.Buf = nil

@@ -107,10 +107,11 @@ func handler(run func(*module, *engine.Call) error) engine.Handler {
 	}
 }
 
-// wasReplaced reports whether j failed because FT.ALTER replaced its index. The command then starts over on the new
-// index.
+// wasReplaced reports whether j failed because FT.ALTER replaced its index, or its keys have gone to another shard. The
+// command then starts over.
 func (m *module) wasReplaced(c *engine.Call, j *job) bool {
-	return errors.Is(j.err, search.ErrDropped) && c.Cmd.Parent == nil && m.Find(c.Client.DB, string(c.Argv[1])) != nil
+	return errors.Is(j.err, errKeysLeft) ||
+		errors.Is(j.err, search.ErrDropped) && c.Cmd.Parent == nil && m.Find(c.Client.DB, string(c.Argv[1])) != nil
 }
 
 // index returns the index that an argument names, if the client may read all of its keys.

@@ -1,6 +1,7 @@
 package search
 
 import (
+	"cmp"
 	"context"
 	"iter"
 	"slices"
@@ -18,6 +19,8 @@ type request struct {
 	// source is the text of the query, which other shards parse for themselves.
 	source  string
 	options *options
+	// namesSlots is set for a shard's part of a query, if the asker has said which slots that has to cover.
+	namesSlots bool
 
 	// stream, unless nil, writes the reply from rows that are read on demand. It is used instead of a replier when the
 	// rows need not all be known first.
@@ -78,11 +81,30 @@ func (m *module) finder(c *engine.Call, req *request) (finder, error) {
 	switch {
 	case m.answersAlone(req):
 		turn := enter(c, req.ix)
-		return func(ctx context.Context) (*search.Result, error) { return req.search(ctx, turn, &req.Request) }, nil
+		return func(ctx context.Context) (*search.Result, error) {
+			res, err := req.search(ctx, turn, &req.Request)
+			return res, cmp.Or(err, m.checkSlots(req, turn))
+		}, nil
 	case inline(c):
 		return nil, errCannotWait
 	}
 	return m.gather(req, c.Client.HasShardPorts()), nil
+}
+
+// checkSlots is due when this node has answered req alone. It fails if a move of slots may have taken some of the keys
+// away meanwhile, or brought some that another shard has answered for.
+func (m *module) checkSlots(req *request, turn *search.Turn) (err error) {
+	switch {
+	case req.namesSlots && turn.HaveSlotsMoved():
+		return errInconsistent
+	case req.options.consistent && !req.options.localOnly && turn.HaveSlotsMoved():
+		m.server.Workers.Hold(func() {
+			if !m.isLocal(req.ix) {
+				err = errKeysLeft
+			}
+		})
+	}
+	return err
 }
 
 // search runs part, this node's share of the query, and returns its rows. An aggregation may read every document, so
@@ -111,7 +133,8 @@ func (m *module) run(c *engine.Call, req *request, reply replier) error {
 	}
 	turn := enter(c, req.ix)
 	return m.startQuery(c, req, func(ctx context.Context, w *resp.Writer) error {
-		return turn.Stream(ctx, &req.Request, func(rows iter.Seq[search.Row]) error { return req.stream(ctx, w, rows) })
+		err := turn.Stream(ctx, &req.Request, func(rows iter.Seq[search.Row]) error { return req.stream(ctx, w, rows) })
+		return cmp.Or(err, m.checkSlots(req, turn))
 	})
 }
 

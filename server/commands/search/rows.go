@@ -109,6 +109,7 @@ func (m *module) rows(c *engine.Call) error {
 	req.Descending = part.descending
 	req.Load = part.load
 	req.LoadAll = part.loadAll
+	req.namesSlots = part.namesSlots
 	req.options.localOnly = true
 	if req.options.Unranked {
 		req.claim = m.newClaim()
@@ -129,6 +130,7 @@ type shardPart struct {
 	descending bool
 	load       []string
 	loadAll    bool
+	namesSlots bool
 }
 
 func (p *shardPart) take(args *schema.Args) (taken bool, err error) {
@@ -142,6 +144,7 @@ func (p *shardPart) take(args *schema.Args) (taken bool, err error) {
 	case args.Take("LOAD"):
 		err = p.takeLoad(args)
 	case args.Take("SLOTS"):
+		p.namesSlots = true
 		if c := p.call; !c.Server.Clustered() || !args.Take(slotsChecksum(routing.View(c.Server).Myself)) {
 			err = errInconsistent
 		}
