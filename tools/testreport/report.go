@@ -1,6 +1,8 @@
 package main
 
 import (
+	"bufio"
+	"bytes"
 	"fmt"
 	"io"
 	"maps"
@@ -40,9 +42,33 @@ func (p printer) Err(line string) error {
 
 // readReport consumes the events of `go test -json` until they end.
 func readReport(events io.Reader, out io.Writer) (*report, error) {
-	config := testjson.ScanConfig{Stdout: events, Handler: printer{out}, IgnoreNonJSONOutputLines: true}
+	config := testjson.ScanConfig{
+		Stdout: &withoutArtifacts{in: bufio.NewReader(events)}, Handler: printer{out}, IgnoreNonJSONOutputLines: true,
+	}
 	run, err := testjson.ScanTestOutput(config)
 	return &report{run, out}, err
+}
+
+// withoutArtifacts leaves out the events that announce a folder of artifacts. gotestsum takes them for the end of their
+// test, and would drop what that has logged before: the reason of its failure.
+type withoutArtifacts struct {
+	in *bufio.Reader
+	// line is the unread rest of the last line.
+	line []byte
+}
+
+func (r *withoutArtifacts) Read(p []byte) (n int, err error) {
+	for len(r.line) == 0 {
+		if r.line, err = r.in.ReadBytes('\n'); len(r.line) == 0 {
+			return 0, err
+		}
+		if bytes.Contains(r.line, []byte(`"Action":"artifacts"`)) { // In a test's output, the quotes would be escaped.
+			r.line = nil
+		}
+	}
+	n = copy(p, r.line)
+	r.line = r.line[n:]
+	return n, nil
 }
 
 // outputOf returns what a test has logged. Without a test's name, that is its package's output.

@@ -61,6 +61,7 @@ func TestOnlyFailuresShowTheirOutput(t *testing.T) {
 		event{"pass", "a", "", ""},
 		event{"output", "c", "TestBad", "=== RUN TestBad\n"},
 		event{"output", "c", "TestBad", "got 1\n"},
+		event{"artifacts", "c", "TestBad", ""},
 		event{"fail", "c", "TestBad", ""},
 		event{"output", "c", "TestHung", "panic: test timed out\n"},
 		event{"output", "c", "", "FAIL c\n"},
