@@ -41,7 +41,8 @@ func LimitUnsent(fd int32, bytes int) {
 	_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, bytes)
 }
 
-// LimitSilence makes a TCP connection, which may carry TLS, fail once its data has been undelivered for d.
+// LimitSilence makes a TCP connection, which may carry TLS, fail once its data has been undelivered for d. With 0, the
+// kernel's limit applies.
 func LimitSilence(conn net.Conn, d time.Duration) {
 	if layer, ok := conn.(interface{ NetConn() net.Conn }); ok {
 		conn = layer.NetConn()

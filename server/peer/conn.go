@@ -26,6 +26,9 @@ type Access struct {
 	TLS            *tls.Config   // nil for plain TCP
 	User, Password string        // without a password, no AUTH is sent
 	DialMax        time.Duration // 0 leaves the limit to the context
+	// KeptSilenceMax, unless 0, is how long the other machine may leave a request on a [Pool]'s kept connection
+	// unacknowledged. The request is then repeated on a new connection.
+	KeptSilenceMax time.Duration
 }
 
 // Conn is a connection to a server. One goroutine may read it while another writes.

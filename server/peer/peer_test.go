@@ -82,6 +82,12 @@ func TestAnUnknownHostIsNotThisMachine(t *testing.T) {
 	}
 }
 
+const (
+	silenceMax = 100 * time.Millisecond
+	// beyondBuffers is the size of a request that stays undelivered while the server does not read.
+	beyondBuffers = 32 << 20
+)
+
 func TestAPoolReplacesAKeptConnectionThatDeliversNothing(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -100,10 +106,44 @@ func TestAPoolReplacesAKeptConnectionThatDeliversNothing(t *testing.T) {
 	defer cancel()
 	pool := peer.NewPool()
 	defer pool.Close()
-	const beyondBuffers = 32 << 20
+	access := peer.Access{Address: l.Addr().String(), KeptSilenceMax: silenceMax}
 	for _, word := range []string{"", strings.Repeat("x", beyondBuffers)} {
-		if _, err := pool.Do(ctx, peer.Access{Address: l.Addr().String()}, 0, []string{"ECHO", word}); err != nil {
+		if _, err := pool.Do(ctx, access, 0, []string{"ECHO", word}); err != nil {
 			t.Fatal(err)
 		}
+	}
+}
+
+func TestARequestWithoutALimitWaitsOnItsKeptConnection(t *testing.T) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	go func() { // ends with the connection
+		conn, err := l.Accept()
+		if errors.Join(err, l.Close()) != nil { // A second connection is refused.
+			return
+		}
+		defer conn.Close()
+		in := resp.NewReader(conn)
+		for _, delay := range []time.Duration{0, 0, 15 * silenceMax} {
+			<-time.After(delay)
+			if _, err := in.Read(); err == nil {
+				_, _ = conn.Write([]byte("+OK\r\n")) // If the write fails, so does the client's test.
+			}
+		}
+	}()
+	pool := peer.NewPool()
+	defer pool.Close()
+	access := peer.Access{Address: l.Addr().String(), KeptSilenceMax: silenceMax}
+	for range 2 { // The second request leaves its limit on the kept connection.
+		if _, err := pool.Do(t.Context(), access, 0, []string{"PING"}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	access.KeptSilenceMax = 0
+	if _, err := pool.Do(t.Context(), access, 0, []string{"ECHO", strings.Repeat("x", beyondBuffers)}); err != nil {
+		t.Fatal(err)
 	}
 }

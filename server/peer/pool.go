@@ -10,13 +10,8 @@ import (
 	"valkey/internal/sockets"
 )
 
-const (
-	// idleMax is how many unused connections a Pool keeps.
-	idleMax = 8
-	// keptSilenceMax is how long the other machine may leave a request on a kept connection unacknowledged. A firewall may
-	// have forgotten the connection, and a new one costs little.
-	keptSilenceMax = 500 * time.Millisecond
-)
+// idleMax is how many unused connections a Pool keeps.
+const idleMax = 8
 
 // Pool keeps connections to one server for reuse. Any goroutine may use it.
 type Pool struct {
@@ -25,8 +20,10 @@ type Pool struct {
 
 type pooled struct {
 	*Conn
-	loggedIn, wasKept bool
-	db                int
+	loggedIn bool
+	db       int
+	// silenceMax is the socket's present limit, which is that of the last request.
+	silenceMax time.Duration
 }
 
 // NewPool returns an empty pool.
@@ -52,6 +49,10 @@ func (p *Pool) take() *pooled {
 // repeat: a kept connection may turn out to have been closed, and then a new one is tried.
 func (p *Pool) Do(ctx context.Context, a Access, db int, command []string) (resp.Value, error) {
 	if c := p.take(); c != nil {
+		if c.silenceMax != a.KeptSilenceMax {
+			c.silenceMax = a.KeptSilenceMax
+			sockets.LimitSilence(c.Conn.Conn, c.silenceMax)
+		}
 		v, err := p.use(ctx, c, a, db, command)
 		if _, answered := errors.AsType[resp.Error](err); err == nil || answered || ctx.Err() != nil {
 			return v, err
@@ -79,10 +80,6 @@ func (p *Pool) use(ctx context.Context, c *pooled, a Access, db int, command []s
 }
 
 func (p *Pool) keep(c *pooled) bool {
-	if !c.wasKept {
-		c.wasKept = true
-		sockets.LimitSilence(c.Conn.Conn, keptSilenceMax)
-	}
 	select {
 	case p.idle <- c:
 		return true

@@ -120,7 +120,7 @@ func (t *target) try(ctx context.Context, db int, command []string) (resp.Value,
 	}
 	access := t.access
 	if t.persistence == awaitsShard {
-		access.DialMax = dialMax
+		access.DialMax, access.KeptSilenceMax = dialMax, keptSilenceMax
 	}
 	v, err := t.peer.Do(ctx, access, db, command)
 	if err != nil && ctx.Err() != nil {

@@ -37,6 +37,9 @@ const (
 	failoverMax = 2500 * time.Millisecond
 	// dialMax limits each dial under awaitsShard. It allows for one lost packet.
 	dialMax = 1300 * time.Millisecond
+	// keptSilenceMax replaces a connection that a firewall may have forgotten, under awaitsShard. Other requests have no
+	// such limit, since on a lossy network a new connection takes longer than the retransmissions.
+	keptSilenceMax = 500 * time.Millisecond
 	// lookEvery is how often a waiting request looks for a new primary.
 	lookEvery = 50 * time.Millisecond
 )
