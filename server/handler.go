@@ -135,8 +135,10 @@ func (h *handler) run(conns *shell.Conns, cmd *netloop.Command, p *engine.Prepar
 	cl := p.Client
 	switch {
 	case cl.CloseASAP:
-	case h.s.shutdown.Done: // The final save is done, so no more writes may be acknowledged.
-		cl.CloseASAP = !sessions.GiveUp(cl)
+	case h.s.shutdown.Done:
+		// The final save is done, so no more writes may be acknowledged. A replica stays connected until its loop ends,
+		// since closing it now would discard the end of the replication stream.
+		cl.CloseASAP = cl.Replica == nil && !sessions.GiveUp(cl)
 	case sessions.Concerns(cl) && h.s.sessions.Take(conns, cmd, cl):
 	case cmd.Err == nil:
 		conns.Lend(cmd.Conn, cl)

@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -66,10 +67,11 @@ func TestNewPrimaryOfAShardWaitsForReplicas(t *testing.T) {
 }
 
 // TestShutdownHandsSlotsOver shuts down a primary that owns slots: SHUTDOWN SAFE refuses, and SHUTDOWN FAILOVER picks a
-// successor.
+// successor. The primary reads that command together with an acknowledgement of its replica, which must not keep the
+// replica from hearing of the choice.
 func TestShutdownHandsSlotsOver(t *testing.T) {
 	t.Parallel()
-	servers, addrs := createCluster(t)
+	servers, addrs := createCluster(t, "--io-threads", "1", "--repl-ping-replica-period", "3600")
 	primary := testenv.Connect(t, addrs[0])
 	if v := primary.Do("SHUTDOWN", "SAFE"); !isError(v, "ERR Errors trying to SHUTDOWN") {
 		t.Fatalf("SHUTDOWN SAFE: %#v", v)
@@ -78,7 +80,11 @@ func TestShutdownHandsSlotsOver(t *testing.T) {
 	if v := primary.Do("WAIT", 1, 0); v != int64(1) {
 		t.Fatalf("WAIT: %#v", v)
 	}
+	primary.Do("PING") // The server reads first from the socket that was ready first, which must not be the replica's.
+	must(t, syscall.Kill(servers[0].PID(), syscall.SIGSTOP))
 	must(t, primary.Send(testenv.AppendCommand(nil, "SHUTDOWN", "NOSAVE", "FAILOVER")))
+	time.Sleep(1500 * time.Millisecond) // A replica acknowledges once a second.
+	must(t, syscall.Kill(servers[0].PID(), syscall.SIGCONT))
 	servers[0].Wait(t)
 	var replicas []*testenv.Client
 	for _, addr := range addrs[3:] {
