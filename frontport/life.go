@@ -39,9 +39,9 @@ func (s *service) awaitPrimaries() bool {
 }
 
 // awaitPrimary waits until the sentinels have named a primary, or have shown that the port gets none. It returns false
-// if ctx ends first.
+// if ctx ends first. It asks the prober, which learns of a route last, and by which /ready answers.
 func (f *port) awaitPrimary(ctx context.Context) bool {
-	for r := f.follower.route.Load(); r.primary == "" && !r.hangsUp; r = f.follower.route.Load() {
+	for !f.prober.hasPrimary() && !f.follower.route.Load().hangsUp {
 		select {
 		case <-ctx.Done():
 			return false

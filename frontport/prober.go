@@ -82,6 +82,11 @@ func (p *prober) replied(at time.Duration) {
 // dialFailed is due when a dial of the primary has failed.
 func (p *prober) dialFailed() { p.use(func(t *paths.Table, _ time.Duration) { t.DialFailed() }) }
 
+func (p *prober) hasPrimary() (has bool) {
+	p.use(func(t *paths.Table, _ time.Duration) { has = t.HasPrimary() })
+	return has
+}
+
 func (p *prober) lostServers() (lost []string) {
 	p.use(func(t *paths.Table, now time.Duration) { lost = t.Lost(p.port.timeouts().BusyFailover, now) })
 	return lost

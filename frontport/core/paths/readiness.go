@@ -29,6 +29,9 @@ type Conditions struct {
 	IsUnixOnly bool
 }
 
+// HasPrimary reports whether the scene names a primary.
+func (t *Table) HasPrimary() bool { return t.scene.Primary != "" }
+
 // Obstacle says why a new client cannot be served. The reason is "" if it can. It has only fixed words, whereas the
 // detail may have addresses.
 func (t *Table) Obstacle(c Conditions, timeouts *core.Timeouts, now time.Duration) (reason, detail string) {
@@ -40,7 +43,7 @@ func (t *Table) Obstacle(c Conditions, timeouts *core.Timeouts, now time.Duratio
 	switch {
 	case c.IsStopping:
 		return "the front port is shutting down", ""
-	case t.scene.Primary == "":
+	case !t.HasPrimary():
 		return "no sentinel has named a primary", c.NoPrimary
 	case c.HasExpired && (c.FailsClients || last.IsRejected || c.IsForAccepting):
 		return "the front port's certificate has expired or is not yet valid", ""
