@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -48,7 +49,8 @@ type loop struct {
 	served int
 
 	blocks bytequeue.Pool
-	// input is the read buffer that all of the loop's wires share.
+	// input is the read buffer that all of the loop's wires share. It is mapped outside the Go heap: the collector would
+	// allow as much garbage again for the buffers of a cluster's many loops, although idle ones hardly touch theirs.
 	input []byte
 	// records is the scratch buffer for encrypted TLS output.
 	records []byte
@@ -59,9 +61,14 @@ func newLoop(d *dispatcher, index int) (*loop, error) {
 	if err != nil {
 		return nil, err
 	}
+	input, err := unix.Mmap(-1, 0, core.LinkReadMax, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANONYMOUS)
+	if err != nil {
+		p.closePoller()
+		return nil, fmt.Errorf("map a read buffer: %w", err)
+	}
 	l := &loop{
 		poller: p, dispatcher: d, index: index, jobs: make(chan func(), handedMax),
-		input: make([]byte, core.LinkReadMax), started: d.port.started,
+		input: input, started: d.port.started,
 		ownLinks: ownLinks{watcher: flowWatch{port: d.port}, byWire: map[*wire]*ownLink{}},
 	}
 	l.pool = core.NewPool(&poolShell{loop: l}, d.port.options.Name)
@@ -241,4 +248,6 @@ func (l *loop) close() {
 		}
 	}
 	l.closePoller()
+	_ = unix.Munmap(l.input) // This fails only for memory that Mmap has not returned.
+	l.input = nil
 }
