@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -80,16 +81,21 @@ func TestShutdownHandsSlotsOver(t *testing.T) {
 	if v := primary.Do("WAIT", 1, 0); v != int64(1) {
 		t.Fatalf("WAIT: %#v", v)
 	}
-	primary.Do("PING") // The server reads first from the socket that was ready first, which must not be the replica's.
-	must(t, syscall.Kill(servers[0].PID(), syscall.SIGSTOP))
-	must(t, primary.Send(testenv.AppendCommand(nil, "SHUTDOWN", "NOSAVE", "FAILOVER")))
-	time.Sleep(1500 * time.Millisecond) // A replica acknowledges once a second.
-	must(t, syscall.Kill(servers[0].PID(), syscall.SIGCONT))
-	servers[0].Wait(t)
 	var replicas []*testenv.Client
 	for _, addr := range addrs[3:] {
 		replicas = append(replicas, testenv.Connect(t, addr))
 	}
+	primary.Do("PING") // The server reads first from the socket that was ready first, which must not be the replica's.
+	must(t, syscall.Kill(servers[0].PID(), syscall.SIGSTOP))
+	must(t, primary.Send(testenv.AppendCommand(nil, "SHUTDOWN", "NOSAVE", "FAILOVER")))
+	for _, c := range replicas {
+		testenv.Eventually(t, deadline, "a replica's periodic acknowledgement has been due", func() bool {
+			silentFor, _ := strconv.Atoi(testenv.Info(t, c, "master_last_io_seconds_ago"))
+			return silentFor >= 2
+		})
+	}
+	must(t, syscall.Kill(servers[0].PID(), syscall.SIGCONT))
+	servers[0].Wait(t)
 	testenv.Holds(t, "a replica serves the key", "kept", func() (reply any) {
 		for _, c := range replicas {
 			if reply = c.Do("GET", "b"); !isError(reply, "") {
