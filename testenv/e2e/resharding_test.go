@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+	"golang.org/x/sys/unix"
 
 	"valkey/testenv"
 )
@@ -87,6 +88,7 @@ func TestShutdownHandsSlotsOver(t *testing.T) {
 	}
 	primary.Do("PING") // The server reads first from the socket that was ready first, which must not be the replica's.
 	must(t, syscall.Kill(servers[0].PID(), syscall.SIGSTOP))
+	must(t, unix.Waitid(unix.P_PID, servers[0].PID(), new(unix.Siginfo), unix.WSTOPPED, nil))
 	must(t, primary.Send(testenv.AppendCommand(nil, "SHUTDOWN", "NOSAVE", "FAILOVER")))
 	for _, c := range replicas {
 		testenv.Eventually(t, deadline, "a replica's periodic acknowledgement has been due", func() bool {
