@@ -134,6 +134,9 @@ func (m *module) visit(ctx context.Context, t *target, db int) error {
 	}
 	var own []search.Version
 	m.server.Workers.Hold(func() { own = m.Versions(db) })
+	if err := m.awaitCommit(ctx); err != nil {
+		return err
+	}
 	switch {
 	case lacksVersions(err):
 		return cmp.Or(t.greet(ctx, db, own), err)

@@ -11,7 +11,9 @@ import (
 	"valkey/frontend/session"
 	"valkey/server/cluster/routing"
 	"valkey/server/engine"
+	"valkey/server/engine/state"
 	"valkey/server/search"
+	"valkey/server/strict/barrier"
 )
 
 // spreadTimeout is how long a change of the definitions waits for a shard.
@@ -140,6 +142,9 @@ func (ch *change) sender(n notice) func(context.Context) (changed bool, err erro
 	named := slices.DeleteFunc(ch.m.Versions(db), func(v search.Version) bool { return v.Name != n.name })
 	merge := search.AppendVersions([]string{shardCommand, "MERGE", ""}, named)
 	return func(ctx context.Context) (bool, error) {
+		if err := ch.m.awaitCommit(ctx); err != nil {
+			return false, err
+		}
 		changed, errs := askAll(targets, func(t *target) (bool, error) {
 			if err := silent[t.node.ID]; err != nil {
 				return false, err
@@ -151,6 +156,35 @@ func (ch *change) sender(n notice) func(context.Context) (changed bool, err erro
 			return v.Int == 1, err
 		})
 		return slices.Contains(changed, true), unspread(targets, errs)
+	}
+}
+
+// commitLookEvery is how often awaitCommit looks. A commit takes a round trip to the replicas.
+const commitLookEvery = 500 * time.Microsecond
+
+// awaitCommit returns once the definitions that a strict primary has now would survive its failover. It must precede
+// sending them, or a primary that has been replaced could give the other shards a change that its own never gets. It
+// takes the engine lock.
+func (m *module) awaitCommit(ctx context.Context) error {
+	for mark := int64(-1); ; {
+		var isCommitted, isDemoted bool
+		m.server.Workers.Hold(func() {
+			if routing.ShardOf(m.server) == nil {
+				isCommitted = true
+				return
+			}
+			b := barrier.Of(m.server)
+			if mark < 0 {
+				mark = b.Mark()
+			}
+			isCommitted, isDemoted = b.Serving() && b.Committed() >= mark, m.server.States.Any(state.Replica)
+		})
+		if isCommitted {
+			return nil
+		}
+		if isDemoted || !pause(ctx, commitLookEvery) {
+			return session.ErrUncommitted
+		}
 	}
 }
 

@@ -153,6 +153,9 @@ func (b *Barrier) Commit(offset int64) {
 // a primary in strict mode.
 func (b *Barrier) Committed() int64 { return b.committed }
 
+// Mark returns the offset that must be committed before anything that the data shows now may leave the server.
+func (b *Barrier) Mark() int64 { return b.dirty.end }
+
 // Release runs at the end of a batch, and releases each withheld reply once the offset that it waits for is committed.
 func (b *Barrier) Release() {
 	if b.releaseDue {
