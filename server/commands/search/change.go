@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"valkey/frontend/command"
+	"valkey/internal/clock"
 	"valkey/server/engine"
 	"valkey/server/search"
 )
@@ -42,10 +43,11 @@ type progress struct {
 	// is known.
 	outdated error
 
-	// purging is the index whose keys are being deleted, first on the other shards and then here.
-	// It is nil until the deletion begins.
+	// purging is the index whose keys are being deleted. It is nil until the deletion begins.
 	purging *search.Index
-	cursor  string
+	pass    purgePass
+	// purgeUntilMs is when the last pass may begin. It is 0 during the first.
+	purgeUntilMs clock.Instant
 }
 
 // Step implements waiting.Task. It does nothing, since the command's next run does the work.

@@ -93,6 +93,7 @@ const (
 	errAlterAction = resp.Error("Unknown action passed to ALTER SCHEMA")
 
 	errPurgeInterrupted = resp.Error("ERR the index was dropped or replaced while its keys were being deleted")
+	errPurgeMoving      = resp.Error("TRYAGAIN slots keep moving, so the index stays, and may have keys left")
 	errPurgeCannotWait  = resp.Error("ERR a transaction or script cannot delete the keys of an index on other shards")
 
 	// unknownSubcommand begins the error from a node whose release lacks a subcommand of FT._SHARD.
