@@ -12,6 +12,8 @@ type Kept struct {
 	Phase KeptPhase
 	// Process is a random number that identifies this server process.
 	Process uint64
+	// Former is who the session was on its previous connection, if any. Any client can forge it.
+	Former Identity
 	// Secret is known only to the session and its front port. It lets a new connection replace this one.
 	Secret string
 	// Start is the number of input bytes that the front port's handshake has consumed, which do not count as the session's
@@ -54,6 +56,12 @@ type Kept struct {
 
 	RecoveryState
 }
+
+// Identity tells a kept session from all others, also on other servers. It changes when the session moves.
+type Identity struct{ Process, ID uint64 }
+
+// Identity returns that of a kept session.
+func (c *Client) Identity() Identity { return Identity{c.Kept.Process, c.ID} }
 
 // KeptPhase is the state, on this server, of a session that a front port carries over from one primary to the next.
 type KeptPhase uint8

@@ -170,6 +170,7 @@ func (k *Keeper) admit(a *arrival, r *session.Residue) error {
 // restore applies the residue: the parts of a session's state that no command can set.
 func (k *Keeper) restore(cl *session.Client, r *session.Residue) {
 	e, kept := k.engine, cl.Kept
+	kept.Former = session.Identity{Process: r.Process, ID: r.ID}
 	cl.Reply, cl.DirtyCAS = r.Reply, r.Watched
 	if cl.Multi != nil && r.Aborted {
 		cl.Multi.Dirty = true

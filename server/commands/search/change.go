@@ -63,7 +63,7 @@ func (p *progress) End() {
 // changing returns the handler for a command that changes definitions. In a cluster the handler first fetches and
 // merges the other shards' versions, and only then calls run.
 func changing(run func(*change) error) engine.Handler {
-	return handler(func(m *module, c *engine.Call) error {
+	step := handler(func(m *module, c *engine.Call) error {
 		ch := m.newChange(c)
 		if ch.err != nil {
 			return ch.err
@@ -76,8 +76,19 @@ func changing(run func(*change) error) engine.Handler {
 		// (rounds.go) sends it.
 		_, _ = m.merge(c, ch.heard)
 		ch.heard = nil
+		if n, isMade := ch.resume(); isMade {
+			return ch.announce(n)
+		}
 		return run(ch)
 	})
+	return func(c *engine.Call) error {
+		if _, isSent := c.Deferred().(*job); isSent && c.Client.Kept != nil {
+			m := moduleOf(c.Server)
+			m.noteAnswered(c, c.Client.Kept.Former)
+			m.noteAnswered(c, c.Client.Identity())
+		}
+		return step(c)
+	}
 }
 
 func (m *module) newChange(c *engine.Call) *change {

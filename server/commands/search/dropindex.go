@@ -117,6 +117,8 @@ func (m *module) dropHere(c *engine.Call, name string) (dropped bool, err error)
 	if ix == nil {
 		if c.Client.Replays && m.ReplayStamp(c.Client.DB, name) {
 			recordChange(c, shardCommand, "DROP", name)
+		} else if c.Client.Replays {
+			m.applyNote(name)
 		}
 		return false, nil
 	}

@@ -77,6 +77,8 @@ type module struct {
 	// spreading is closed once the latest change passed to spreadLater has been sent to the other shards. Later requests
 	// to other nodes wait for it.
 	spreading chan struct{}
+	// unanswered has the oldest first.
+	unanswered []unanswered
 }
 
 func attach(e *engine.Engine) {

@@ -118,6 +118,7 @@ func (ch *change) announce(n notice) error {
 		n.reply(c.Reply)
 		return nil
 	}
+	ch.noteBegun(n)
 	send := ch.sender(n)
 	return m.start(c, spreadTimeout, &job{work: func(ctx context.Context, w *resp.Writer) error {
 		changed, err := send(ctx)
