@@ -170,17 +170,14 @@ func (m *module) awaitCommit(ctx context.Context) error {
 	for mark := int64(-1); ; {
 		var isCommitted, isDemoted bool
 		m.server.Workers.Hold(func() {
-			if routing.ShardOf(m.server) == nil {
-				isCommitted = true
-				return
-			}
 			b := barrier.Of(m.server)
 			if mark < 0 {
 				mark = b.Mark()
 			}
-			isCommitted, isDemoted = b.Serving() && b.Committed() >= mark, m.server.States.Any(state.Replica)
+			isCommitted = b.HasPassed(mark)
+			isDemoted = routing.ShardOf(m.server) != nil && m.server.States.Any(state.Replica)
 		})
-		if isCommitted {
+		if isCommitted && !isDemoted {
 			return nil
 		}
 		if isDemoted || !pause(ctx, commitLookEvery) {

@@ -156,6 +156,9 @@ func (b *Barrier) Committed() int64 { return b.committed }
 // Mark returns the offset that must be committed before anything that the data shows now may leave the server.
 func (b *Barrier) Mark() int64 { return b.dirty.end }
 
+// HasPassed reports whether a primary may reveal what depends on mark. Without strict mode it always may.
+func (b *Barrier) HasPassed(mark int64) bool { return !b.on() || b.Serves() && b.committed >= mark }
+
 // Release runs at the end of a batch, and releases each withheld reply once the offset that it waits for is committed.
 func (b *Barrier) Release() {
 	if b.releaseDue {
