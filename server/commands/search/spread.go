@@ -11,7 +11,7 @@ import (
 	"valkey/frontend/session"
 	"valkey/server/cluster/routing"
 	"valkey/server/engine"
-	"valkey/server/engine/state"
+	gate "valkey/server/engine/change"
 	"valkey/server/search"
 	"valkey/server/strict/barrier"
 )
@@ -175,7 +175,7 @@ func (m *module) awaitCommit(ctx context.Context) error {
 				mark = b.Mark()
 			}
 			isCommitted = b.HasPassed(mark)
-			isDemoted = routing.ShardOf(m.server) != nil && m.server.States.Any(state.Replica)
+			isDemoted = routing.ShardOf(m.server) != nil && m.server.Changes.Obstacles(gate.Message).Has(gate.Replica)
 		})
 		if isCommitted && !isDemoted {
 			return nil
