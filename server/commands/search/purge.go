@@ -129,7 +129,7 @@ func (ch *change) purge(ix *search.Index) (done bool, err error) {
 	return true, nil
 }
 
-// purgeAgain begins another pass, once the nodes have had time to hear of the moved slots.
+// purgeAgain retries the purge after a short delay, so that the new slot ownership can propagate.
 func (ch *change) purgeAgain() error {
 	now := ch.m.server.Now()
 	ch.purgeUntilMs = cmp.Or(ch.purgeUntilMs, now.AddMs(spreadTimeout.Milliseconds()))
