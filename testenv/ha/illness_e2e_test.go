@@ -17,13 +17,19 @@ import (
 func startCovered(t *testing.T) (f keptFleet, primary *ha.Node, replicas []*ha.Node) {
 	t.Helper()
 	f, primary = startProtected(t, "appendonly yes\n")
+	f.cover()
+	return f, primary, slices.DeleteFunc(slices.Clone(f.Servers), func(n *ha.Node) bool { return n == primary })
+}
+
+// cover returns once a successor would take over from an ill primary.
+func (f keptFleet) cover() {
+	f.t.Helper()
 	for _, s := range f.Sentinels {
-		says(t, s, "OK", "SENTINEL", "SET", ha.Name, "recover-within-milliseconds", 6000)
+		says(f.t, s, "OK", "SENTINEL", "SET", f.Name(), "recover-within-milliseconds", 6000)
 	}
 	for _, s := range f.Servers {
 		f.awaitReply(s, "sync_replaceable:1", "INFO", "replication")
 	}
-	return f, primary, slices.DeleteFunc(slices.Clone(f.Servers), func(n *ha.Node) bool { return n == primary })
 }
 
 func (f keptFleet) awaitReply(n *ha.Node, part string, command ...any) {

@@ -68,6 +68,29 @@ func TestIndexChangeRunsOnceThroughAFailover(t *testing.T) {
 	}
 }
 
+// The disk fails at the command's first write, so its later steps meet a primary that takes no more.
+func TestIndexChangePassesAFailedDisk(t *testing.T) {
+	t.Parallel()
+	for ill, name := range []string{"of its own shard", "of another shard"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c := startSearchCluster(t, 2)
+			s := startClusterFront(t, c.Shards[0], reservePorts(t))
+			s.leadsTo(c.Shards[0], c.Shards[1])
+			client := talk{testenv.Connect(t, s.at(0).Addr), t}
+			client.play("FT.CREATE idx SCHEMA n NUMERIC => OK", "HSET "+lowKey+" n 1 => 1")
+			wantReply(t, c.Shards[1].Settle(t), "1", "HSET", highKey, "n", 1)
+			f := keptFleet{Fleet: c.Shards[ill], t: t}
+			f.cover()
+			f.failDisk(f.Settle(t))
+			client.play("FT.DROPINDEX idx DD => OK")
+			for i := range c.Shards {
+				talk{testenv.Connect(t, s.at(i).Addr), t}.play("FT._LIST => []", "DBSIZE => 0")
+			}
+		})
+	}
+}
+
 func TestUncommittedIndexStaysOnItsShard(t *testing.T) {
 	t.Parallel()
 	c := startSearchCluster(t, 2)
