@@ -4,7 +4,7 @@ go 1.27.0
 
 require (
 	github.com/RoaringBitmap/roaring/v2 v2.37.0
-	github.com/chromedp/chromedp v0.25.0
+	github.com/chromedp/chromedp v0.25.3
 	github.com/redis/go-redis/v9 v9.24.1
 	github.com/valkey-io/valkey-go v1.0.81
 	golang.org/x/sys v0.51.0
@@ -22,7 +22,7 @@ require (
 	github.com/bits-and-blooms/bitset v1.30.3 // indirect
 	github.com/blevesearch/snowballstem v0.9.0 // indirect
 	github.com/cespare/xxhash/v2 v2.3.0 // indirect
-	github.com/chromedp/cdproto v0.162.8 // indirect
+	github.com/chromedp/cdproto v0.162.11 // indirect
 	github.com/dustin/go-humanize v1.1.0 // indirect
 	github.com/fatih/color v1.19.0 // indirect
 	github.com/go-json-experiment/json v1.27.2 // indirect
