@@ -53,29 +53,14 @@ func (s *Server) newConn(fd int, sa unix.Sockaddr, ln listener) *Conn {
 		return c
 	}
 	c.remote = tcpAddress(sa)
-	// Most listeners have one address, so most connections can share its text.
 	c.local = ln.addr
-	if bound, err := unix.Getsockname(fd); err == nil {
-		if local := tcpAddress(bound); local != ln.addr {
-			c.local = local
+	if ln.isWildcard {
+		if bound, err := unix.Getsockname(fd); err == nil {
+			c.local = tcpAddress(bound)
 		}
 	}
-	// Setting these options fails only if the peer has gone, which the first read will report.
-	_ = unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_NODELAY, 1)
-	setKeepAlive(fd, time.Duration(s.keepAlive.Load()))
+	ln.options.ensure(fd, time.Duration(s.keepAlive.Load()))
 	return c
-}
-
-// setKeepAlive makes the kernel probe a peer that has been silent for the duration idle: three probes, idle/3 apart.
-func setKeepAlive(fd int, idle time.Duration) {
-	seconds := int(idle / time.Second)
-	if seconds <= 0 {
-		return
-	}
-	_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_KEEPALIVE, 1)
-	_ = unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_KEEPIDLE, seconds)
-	_ = unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_KEEPINTVL, max(seconds/3, 1))
-	_ = unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_KEEPCNT, 3)
 }
 
 // rest stops watching the listeners for acceptPause, after accept has run out of descriptors or memory. Otherwise epoll

@@ -9,6 +9,7 @@ import (
 	"os/user"
 	"slices"
 	"strconv"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -23,6 +24,10 @@ type listener struct {
 	path string
 	// addr is the address to which the socket is actually bound.
 	addr string
+	// isWildcard says that addr stands for all addresses of a family, so that each connection has its own.
+	isWildcard bool
+	// options is nil for a Unix socket.
+	options *tcpOptions
 	// secure says that every connection begins with a TLS handshake.
 	secure bool
 }
@@ -218,14 +223,17 @@ func (s *Server) openTCP(b bindAddress, port int) (listener, error) {
 	if err != nil {
 		return listener{}, fmt.Errorf("socket: %w", err)
 	}
+	options := newTCPOptions(fd, time.Duration(s.keepAlive.Load()))
 	if err := s.bindTCP(fd, sa, b.isV6()); err != nil {
 		_ = unix.Close(fd)
 		return listener{}, err
 	}
-	ln := listener{fd: fd, host: b.host, port: port, addr: "?:0"}
+	ln := listener{fd: fd, host: b.host, port: port, addr: "?:0", options: options}
 	if bound, err := unix.Getsockname(fd); err == nil {
 		ln.addr = tcpAddress(bound)
 	}
+	at, err := netip.ParseAddrPort(ln.addr)
+	ln.isWildcard = err != nil || at.Addr().Unmap().IsUnspecified()
 	return ln, nil
 }
 

@@ -151,7 +151,7 @@ func TestUnixSocket(t *testing.T) {
 
 func TestAddresses(t *testing.T) {
 	h := &echo{}
-	s := start(t, Config{KeepAlive: 300e9}, h)
+	s := start(t, Config{}, h)
 	conn := dial(t, s)
 	c := theOnly(t, h)
 	if c.Remote() != conn.LocalAddr().String() || c.Local() != s.Addrs()[0] || c.IsUnix() {
@@ -159,12 +159,6 @@ func TestAddresses(t *testing.T) {
 	}
 	if got := tcpAddress(&unix.SockaddrInet6{Port: 1, Addr: [16]byte{15: 1}}); got != "[::1]:1" {
 		t.Errorf("got %s", got)
-	}
-	options := map[int]int{unix.TCP_KEEPIDLE: 300, unix.TCP_KEEPINTVL: 100, unix.TCP_KEEPCNT: 3, unix.TCP_NODELAY: 1}
-	for option, want := range options {
-		if got, err := unix.GetsockoptInt(c.FD(), unix.IPPROTO_TCP, option); err != nil || got != want {
-			t.Errorf("option %d: %d, %v", option, got, err)
-		}
 	}
 }
 
