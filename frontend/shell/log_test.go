@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"unicode/utf8"
 
 	"valkey/configs"
 	"valkey/frontend/session"
@@ -26,12 +27,14 @@ func TestLogLinesStayWhole(t *testing.T) {
 		c.LogFormat = format
 		l.SetFormat(&c)
 		l.Warn().Str("field", said).Msg(said)
+		l.Line(session.LogWarning, said, session.LogText("field", said))
 	}
 	text, err := os.ReadFile(c.Logfile)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if n := strings.Count(string(text), "\n"); n != len(formats) || strings.ContainsAny(string(text), "\r\x1b\x00") {
+	if n := strings.Count(string(text), "\n"); n != 2*len(formats) || strings.ContainsAny(string(text), "\r\x1b\x00") ||
+		!utf8.Valid(text) {
 		t.Errorf("%d lines: %q", n, text)
 	}
 	if !strings.Contains(string(text), `hello\r\n1:M`) || !strings.Contains(string(text), "é") {
@@ -54,9 +57,12 @@ func TestFieldsFollowTheMessage(t *testing.T) {
 		}
 		l.Line(session.LogWarning, "Closing",
 			session.LogText("client", "id=3 level=debug"), session.LogInt("bytes", 7), session.LogErr(io.EOF))
+		l.Warn().Str("client", "id=3 level=debug").Int("bytes", 7).Err(io.EOF).Msg("Closing")
+		l.Line(session.LogVerbose, "Below the level")
+		l.Trace().Msg("Below the level")
 		text, err := os.ReadFile(c.Logfile)
-		if err != nil || !strings.HasSuffix(string(text), want+"\n") {
-			t.Errorf("got %q (%v), want the end %q", text, err, want)
+		if err != nil || strings.Count(string(text), want+"\n") != 2 || strings.Count(string(text), "\n") != 2 {
+			t.Errorf("got %q (%v), want two lines with the end %q", text, err, want)
 		}
 	}
 }

@@ -24,8 +24,9 @@ var wallUsers = []string{
 	// These read the wall clock to refuse a timeout that would overflow the Unix time, as Valkey does.
 	"frontend/session/clients/clientpause.go", "server/commands/args/timeout.go", "server/commands/replication/wait.go",
 	// Timestamps in replies, pages and logs.
-	"frontend/acl/log.go", "frontend/session/report/server.go", "frontend/shell/log.go", "frontend/web/events.go",
-	"server/commands/admin/", "server/commands/debug/", "server/engine/cmdstats/", "server/engine/suspend.go",
+	"frontend/acl/log.go", "frontend/session/report/server.go", "frontend/shell/logwriter.go",
+	"frontend/web/events.go", "server/commands/admin/", "server/commands/debug/", "server/engine/cmdstats/",
+	"server/engine/suspend.go",
 	"server/engine/watching/monitors.go", "server/cluster/core/report.go", "server/cluster/slotmove/mover.go",
 	"server/persist/core/saves.go", "server/search/aggregate/functions.go", "sentinel/lookup.go", "sentinel/page/",
 	// Timestamps in files and messages.
