@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"encoding/binary"
 	"fmt"
+	"maps"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -352,34 +353,52 @@ func FuzzForms(f *testing.F) {
 	})
 }
 
-// TestGather adds members in any order and repeatedly, and checks that the final content decides the encoding.
+// TestGather adds members in any order and repeatedly. It checks their scores and order, and that the final content
+// decides the encoding of a stored set.
 func TestGather(t *testing.T) {
 	r := rand.New(rand.NewPCG(9, 9))
-	for _, members := range []int{0, 1, 100, 128, 129, 3000} {
-		st := newStore(t)
-		ed := newSet(st, "k")
-		g := zsets.Gather(&ed, members/2)
-		want := map[string]float64{}
-		for len(want) < members {
-			name := fmt.Sprintf("member %d", r.IntN(2*members))
-			score, added := g.Score([]byte(name))
-			if _, known := want[name]; added == known || *score != want[name] {
-				t.Fatalf("%q: %v, added %v; want %v, %v", name, *score, added, want[name], !known)
+	for _, members := range []int{0, 1, 2, 7, 15, 16, 17, 33, 100, 128, 129, 3000} {
+		for _, padding := range []int{0, 40, 70, 600} {
+			for _, stored := range []bool{true, false} {
+				checkGathering(t, r, members, strings.Repeat("x", padding), stored)
 			}
-			*score += float64(r.IntN(5))
-			want[name] = *score
 		}
-		g.End(true)
-		e := ed.End()
-		s := zsets.Of(e)
-		if small := members <= 128; small != (e.Encoding() == store.Listpack) || s.Len() != members {
-			t.Errorf("%d members: %v of %d", members, e.Encoding(), s.Len())
+	}
+}
+
+func checkGathering(t *testing.T, r *rand.Rand, members int, prefix string, stored bool) {
+	t.Helper()
+	ed := newSet(newStore(t), "k")
+	var g zsets.Gathering
+	g.Begin(&ed, members/2)
+	want := map[string]float64{}
+	for len(want) < members {
+		name := fmt.Sprint(prefix, r.IntN(2*members))
+		score, added := g.Score([]byte(name))
+		if _, known := want[name]; added == known || *score != want[name] {
+			t.Fatalf("%q: %v, added %v; want %v, %v", name, *score, added, want[name], !known)
 		}
-		var c zsets.Cursor
-		for c.Seek(s, 0, false); c.Next(); {
-			if want[string(c.Member())] != c.Score() {
-				t.Errorf("%q: %v, want %v", c.Member(), c.Score(), want[string(c.Member())])
-			}
+		*score = []float64{math.Copysign(0, -1), 0, 1, -0.1, math.Inf(1)}[r.IntN(5)]
+		want[name] = *score
+	}
+	g.End(stored)
+	e := ed.End()
+	s := zsets.Of(e)
+	small := stored && members <= 128 && (members == 0 || len(prefix) < 64)
+	if stored && small != (e.Encoding() == store.Listpack) || s.Len() != members {
+		t.Fatalf("%d members after %d bytes: %v of %d", members, len(prefix), e.Encoding(), s.Len())
+	}
+	var c zsets.Cursor
+	c.Seek(s, 0, false)
+	for _, name := range slices.SortedFunc(maps.Keys(want), func(a, b string) int {
+		return cmp.Or(cmp.Compare(want[a], want[b]), strings.Compare(a, b))
+	}) {
+		score := want[name]
+		if small && score == 0 {
+			score = 0
+		}
+		if !c.Next() || string(c.Member()) != name || math.Float64bits(c.Score()) != math.Float64bits(score) {
+			t.Fatalf("%d members, stored %v: %q has %v, want %q with %v", members, stored, c.Member(), c.Score(), name, score)
 		}
 	}
 }

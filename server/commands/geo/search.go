@@ -80,7 +80,8 @@ func (s *search) finish(c *engine.Call, set zsets.Set) {
 	w := c.WriteAny(c.Key(s.storeAt))
 	changes := len(list) > 0 || w.Exists()
 	w.Result(kind, func(ed *store.Edit) {
-		g := zsets.Gather(ed, len(list))
+		var g zsets.Gathering
+		g.Begin(ed, len(list))
 		for _, f := range list {
 			score, _ := g.Score(best.name(f))
 			*score = f.score

@@ -244,7 +244,8 @@ func (o *combineOptions) fromSmallest() []source {
 
 func fillUnion(ed *store.Edit, o *combineOptions) {
 	all := o.fromSmallest()
-	g := zsets.Gather(ed, all[len(all)-1].len())
+	var g zsets.Gathering
+	g.Begin(ed, all[len(all)-1].len())
 	for i := range all {
 		all[i].each(func(member []byte, score float64) bool {
 			score = number(all[i].weighted(score))
@@ -261,7 +262,8 @@ func fillUnion(ed *store.Edit, o *combineOptions) {
 }
 
 func fillIntersection(ed *store.Edit, o *combineOptions) {
-	g := zsets.Gather(ed, 0)
+	var g zsets.Gathering
+	g.Begin(ed, 0)
 	o.common(func(member []byte, score float64) bool {
 		at, _ := g.Score(member)
 		*at = score
@@ -287,7 +289,8 @@ func (o *combineOptions) common(yield func(member []byte, score float64) bool) {
 }
 
 func fillDifference(ed *store.Edit, o *combineOptions) {
-	g := zsets.Gather(ed, 0)
+	var g zsets.Gathering
+	g.Begin(ed, 0)
 	first := &o.sources[0]
 	excluded := inAny(o.sources[1:], first.len())
 	first.each(func(member []byte, score float64) bool {
