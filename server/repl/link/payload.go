@@ -17,7 +17,8 @@ type Payload struct {
 	Size int64
 	// mark is the EOF mark, or nil if the length is known.
 	mark []byte
-	// left is how many of the Size bytes have not been read yet.
+	// left is how many of the next bytes are known to belong to the snapshot: the rest of Size, or those that have been
+	// searched for the mark.
 	left int64
 	done bool
 
@@ -66,10 +67,8 @@ func (p *Payload) Read(b []byte) (int, error) {
 		if n := p.available(); n > 0 {
 			n = copy(b, p.in.unread()[:n])
 			p.in.take(n)
-			if p.mark == nil {
-				p.left -= int64(n)
-				p.done = p.left == 0
-			}
+			p.left -= int64(n)
+			p.done = p.mark == nil && p.left == 0
 			return n, nil
 		}
 		if p.done {
@@ -85,19 +84,19 @@ func (p *Payload) Read(b []byte) (int, error) {
 // consumes the mark and sets done.
 func (p *Payload) available() int {
 	b := p.in.unread()
-	if p.mark == nil {
+	if p.mark == nil || p.left > 0 {
 		return int(min(int64(len(b)), p.left))
 	}
 	switch i := bytes.Index(b, p.mark); i {
 	case -1:
-		return max(0, len(b)-markBytes+1) // the rest may be the first part of the mark
+		p.left = int64(max(0, len(b)-markBytes+1)) // the rest may be the first part of the mark
 	case 0:
 		p.in.take(markBytes)
 		p.done = true
-		return 0
 	default:
-		return i
+		p.left = int64(i)
 	}
+	return int(p.left)
 }
 
 // errRest reports that the payload continues after the end of the RDB data.
