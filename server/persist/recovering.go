@@ -97,6 +97,9 @@ func (c *Recoverer) keepOnly(keys KeyPattern) []snapshot.Aux {
 		return nil
 	}
 	for db := range c.store.Each {
+		if hasOnly(db, keys) {
+			continue
+		}
 		drop := func(e store.Entry) {
 			if !keys.has(e.Key()) {
 				db.Remove(e)
@@ -107,6 +110,17 @@ func (c *Recoverer) keepOnly(keys KeyPattern) []snapshot.Aux {
 		}
 	}
 	return []snapshot.Aux{{Name: rdb.AuxPartial, Value: "1"}, {Name: rdb.AuxPattern, Value: string(keys)}}
+}
+
+// hasOnly reports whether all keys of a database match, as they do after most sifted replays. It is several
+// times faster than a scan that may delete, since it can prefetch.
+func hasOnly(db *store.DB, keys KeyPattern) bool {
+	for e := range db.All {
+		if !keys.has(e.Key()) {
+			return false
+		}
+	}
+	return true
 }
 
 // leaveOut deletes the keys of slots, and returns their number.
