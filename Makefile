@@ -280,7 +280,8 @@ compat: ## beside a real Valkey (VALKEY=<its folder>) and Redis: replies, links,
 bench: build ## Go benchmarks; the server under load, beside an empty one, VALKEY=<its folder> and REDIS=<its folder>; without ARGS, whole fleets and the front port
 	go test -run '^$$' -bench '$(BENCH)' -benchmem -benchtime 200ms $(PKG)
 	go run ./tools/bench -ours bin $(if $(VALKEY),-theirs $(abspath $(VALKEY))) $(if $(REDIS),-redis $(abspath $(REDIS))) $(ARGS)
-	$(if $(ARGS),,go run ./tools/benchha -ours bin $(if $(VALKEY),-theirs $(abspath $(VALKEY))) -only fleets,front -n 3)
+	$(if $(ARGS),,go run ./tools/benchha -ours bin $(if $(VALKEY),-theirs $(abspath $(VALKEY))) -only primary-cpu,fleets,front -n 3)
+	$(if $(ARGS),,go run ./tools/benchha -ours bin -only undo,archive-restore -n 3 -keys 5000000 -sessions 100 -megabytes 2000 -rate 1)
 	$(if $(ARGS),,@if [ $$EUID = 0 ]; then $(MAKE) bench-faults ONLY=Absences; else echo "!!! SKIPPED the installed fleet: it needs root"; fi)
 
 # What a fleet runs: ours, or the programs in VALKEY=<folder>.

@@ -1,6 +1,8 @@
 package testenv
 
 import (
+	"bytes"
+	"errors"
 	"fmt"
 	"os"
 	"strconv"
@@ -20,6 +22,24 @@ func CPUTime(pid int) (time.Duration, error) {
 		return 0, fmt.Errorf("CPU time of process %d: %w", pid, err)
 	}
 	return time.Duration(ts.Nano()), nil
+}
+
+// EndedChildrenCPUTime is the user and system time of the children that a process has waited for.
+func EndedChildrenCPUTime(pid int) (time.Duration, error) {
+	const tick = 10 * time.Millisecond // USER_HZ is 100 on Linux.
+	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+	if err != nil {
+		return 0, err
+	}
+	// The fields follow the program's name, which may contain spaces and parentheses.
+	fields := strings.Fields(string(b[bytes.LastIndexByte(b, ')')+1:]))
+	const cutime, cstime = 13, 14
+	if len(fields) <= cstime {
+		return 0, fmt.Errorf("too few fields in /proc/%d/stat", pid)
+	}
+	user, errUser := strconv.Atoi(fields[cutime])
+	system, errSystem := strconv.Atoi(fields[cstime])
+	return time.Duration(user+system) * tick, errors.Join(errUser, errSystem)
 }
 
 // ResidentBytes returns the resident set size of a process.

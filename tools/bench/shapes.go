@@ -19,6 +19,8 @@ var shapes = []struct {
 	{"AOF and two replicas", durableArguments, (*shape).replicated},
 	{"one loop", "", (*shape).lightLoad},
 	{"four loops", "--io-threads 4", (*shape).lightLoad},
+	{"an empty server", "", (*shape).atRest},
+	{"short connections", "", (*shape).shortConnections},
 	{"10,000 connections", "--maxclients 11000", (*shape).idleCrowd},
 	{"200 subscribers", "", (*shape).fanOut},
 	{"MIGRATE", "", (*shape).migration},
@@ -174,6 +176,25 @@ func (x *shape) lightLoad() error {
 			}
 			return err
 		})
+	})
+}
+
+func (x *shape) atRest() error {
+	<-time.After(time.Second) // Let the startup work finish.
+	resident, err := testenv.ResidentBytes(x.server.PID())
+	x.add("at rest: resident MiB", float64(resident)/(1<<20))
+	return err
+}
+
+// shortConnections opens a connection for each request, as PHP does by default.
+func (x *shape) shortConnections() error {
+	const connections = 10_000
+	request := appendWords(nil, []string{"GET", "absent"})
+	return x.cpu("a GET on each", connections, func() (err error) {
+		for i := 0; i < connections && err == nil; i++ {
+			err = withClients(1, x.dial, func(c []*testenv.Client) error { return ask(c[0], request, 1) })
+		}
+		return err
 	})
 }
 

@@ -122,12 +122,19 @@ func (runs runRates) spread(digits int, figure func(rates) float64) string {
 	return fmt.Sprintf("%.*f–%.*f", digits, slices.Min(values), digits, slices.Max(values))
 }
 
-// fleetRates starts both fleets with the given appendfsync, and measures each of fleetLoads.
-func (r *rig) fleetRates(ctx context.Context, fsync string) (all []rates, err error) {
+// fleetPair is our fleet with the settings for exactly once, and an asynchronous fleet of -theirs.
+type fleetPair struct {
+	ours, theirs *ha.Fleet
+	// socket is the path of our front port's Unix socket.
+	socket string
+}
+
+// withFleets runs both fleets with the given appendfsync while it calls use.
+func (r *rig) withFleets(ctx context.Context, fsync string, use func(fleetPair) error) error {
 	const downAfter = 5 * time.Second // as in the role and the chart
 	dir, err := os.MkdirTemp(r.dir, fsync)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer os.RemoveAll(dir) //nolint:errcheck // the rig's folder goes in the end
 	socket := filepath.Join(dir, "front.sock")
@@ -141,54 +148,76 @@ func (r *rig) fleetRates(ctx context.Context, fsync string) (all []rates, err er
 		Servers: r.theirs, Sentinels: r.theirs, DownAfter: downAfter, Lines: lines,
 	})
 	if err = errors.Join(err, theirErr); err != nil {
-		return nil, err
-	}
-	proxy := r.newProcess()
-	// Linux divides the CPU among sessions first, and each of a fleet's processes has its own. In ours, HAProxy would
-	// share a part with the generator, which our front port does not.
-	proxy.child.Detached = true
-	r.server = newProcess(theirs.Servers[0].Port())
-	if err := r.startProxy(proxy, haproxyConfig, "haproxy", "-db", "-f"); err != nil {
-		return nil, err
+		return err
 	}
 	for _, f := range []*ha.Fleet{ours, theirs} {
 		defer f.Kill(syscall.SIGKILL, f.All()...) //nolint:errcheck // they may have ended
 		if err := f.Start(f.All()...); err != nil {
-			return nil, err
+			return err
 		}
 		if _, err := (&side{fleet: f}).healthy(ctx); err != nil {
-			return nil, err
+			return err
 		}
 	}
-	to := entrances{
-		ourPort:     {"-p", strconv.Itoa(ours.Front.Port())},
-		ourSocket:   {"-s", socket},
-		theirProxy:  {"-p", proxy.port},
-		theirServer: {"-p", r.server.port},
-	}
-	for _, l := range fleetLoads {
-		measured, err := l.measure(ctx, r, r.generator(), to)
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", l.name, err)
-		}
-		all = append(all, measured)
-	}
-	return all, nil
+	return use(fleetPair{ours, theirs, socket})
 }
 
-// measure sends the load over the routes by turns. Each turn has as many requests as the one before on its route has
-// got through in a second. The first rounds only find that number.
-func (l fleetLoad) measure(ctx context.Context, r *rig, generator string, to entrances) (medians rates, err error) {
+// fleetRates measures each of fleetLoads on new fleets.
+func (r *rig) fleetRates(ctx context.Context, fsync string) (all []rates, err error) {
+	err = r.withFleets(ctx, fsync, func(f fleetPair) error {
+		proxy := r.newProcess()
+		// Linux divides the CPU among sessions first, and each of a fleet's processes has its own. In ours, HAProxy would
+		// share a part with the generator, which our front port does not.
+		proxy.child.Detached = true
+		r.server = newProcess(f.theirs.Servers[0].Port())
+		if err := r.startProxy(proxy, haproxyConfig, "haproxy", "-db", "-f"); err != nil {
+			return err
+		}
+		if err := await(ctx, watchMax, proxy.answers); err != nil {
+			return err
+		}
+		to := entrances{
+			ourPort:     {"-p", strconv.Itoa(f.ours.Front.Port())},
+			ourSocket:   {"-s", f.socket},
+			theirProxy:  {"-p", proxy.port},
+			theirServer: {"-p", r.server.port},
+		}
+		for _, l := range fleetLoads {
+			measured, err := l.measure(ctx, r, r.generator(), to)
+			if err != nil {
+				return fmt.Errorf("%s: %w", l.name, err)
+			}
+			all = append(all, measured)
+		}
+		return nil
+	})
+	return all, err
+}
+
+// measure sends the load over the routes by turns.
+func (l fleetLoad) measure(ctx context.Context, r *rig, generator string, to entrances) (rates, error) {
+	return medianTurns(len(to), r.rounds, func(on route, requests int) (turn, error) {
+		rate, err := l.send(ctx, generator, to[on], requests)
+		return turn{rate: rate, figure: rate}, err
+	})
+}
+
+// turn is the result of one run of a load on one route: its requests a second, and the figure to report.
+type turn struct{ rate, figure float64 }
+
+// medianTurns lets the routes take turns, and returns the median figure of each. A turn has as many requests as the one
+// before on its route has got through in a second. The first rounds only find that number.
+func medianTurns(routes, rounds int, take func(on route, requests int) (turn, error)) (medians rates, err error) {
 	const trials, requestsMin = 2, 1000
-	last, counted := make(rates, len(to)), make([][]float64, len(to))
-	for round := range trials + r.rounds {
-		for turn := range to {
-			i := (round + turn) % len(to)
-			if last[i], err = l.send(ctx, generator, to[i], max(int(last[i]), requestsMin)); err != nil {
-				return medians, err
+	last, counted := make([]turn, routes), make([][]float64, routes)
+	for round := range trials + rounds {
+		for place := range routes {
+			i := (round + place) % routes
+			if last[i], err = take(route(i), max(int(last[i].rate), requestsMin)); err != nil {
+				return nil, err
 			}
 			if round >= trials {
-				counted[i] = append(counted[i], last[i])
+				counted[i] = append(counted[i], last[i].figure)
 			}
 		}
 	}

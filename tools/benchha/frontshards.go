@@ -50,7 +50,7 @@ func compareOneShard(ctx context.Context, r *rig) error {
 	byLoad, err := r.onNewShards(ctx, 1, func(c *ha.StrictCluster) ([]rates, error) {
 		with, without := r.newProcess(), r.newProcess()
 		defer kill(with, without)
-		err := errors.Join(r.startShardFront(with, c, "--cluster"), r.startShardFront(without, c),
+		err := errors.Join(r.startFleetFront(with, c.Shards[0], "--cluster"), r.startFleetFront(without, c.Shards[0]),
 			await(ctx, watchMax, with.answers), await(ctx, watchMax, without.answers))
 		if err != nil {
 			return nil, err
@@ -114,7 +114,7 @@ func (r *rig) ratesBesideStock(ctx context.Context, c *ha.StrictCluster) ([]rate
 	ports := r.newShardPorts(len(c.Shards))
 	front := ports[0]
 	defer kill(front)
-	if err := r.startShardFront(front, c, "--cluster"); err != nil {
+	if err := r.startFleetFront(front, c.Shards[0], "--cluster"); err != nil {
 		return nil, err
 	}
 	for _, p := range ports {
@@ -174,15 +174,15 @@ func (r *rig) newShardPorts(shards int) (ports []*process) {
 	return ports
 }
 
-// startShardFront starts a front port that keeps sessions, for the first shard of c.
-func (r *rig) startShardFront(p *process, c *ha.StrictCluster, more ...string) error {
+// startFleetFront starts a further front port that keeps sessions, for a fleet or a shard.
+func (r *rig) startFleetFront(p *process, f *ha.Fleet, more ...string) error {
 	// Linux divides the CPU among sessions first. As in a fleet, the front port has a part of its own.
 	p.child.Detached = true
 	// The fleet may reuse the sentinel ports of a fleet that has stopped.
-	p.env = []string{"STATE_DIRECTORY=" + c.Shards[0].Dir}
+	p.env = []string{"STATE_DIRECTORY=" + f.Dir}
 	arguments := []string{
 		"front", "--keep-sessions", "--name", ha.Name, "--port", p.port,
-		"--sentinels", strings.Join(c.Shards[0].SentinelAddrs(), ","),
+		"--sentinels", strings.Join(f.SentinelAddrs(), ","),
 	}
 	return p.start(r.dir, filepath.Join(r.ours, "valkey-sentinel"), append(arguments, more...)...)
 }

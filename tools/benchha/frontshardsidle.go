@@ -72,7 +72,8 @@ func (r *rig) openShardPorts(ctx context.Context, c *ha.StrictCluster) ([]*proce
 	}
 	web, ports := r.newProcess(), r.newShardPorts(r.shards)
 	relays := strings.Join(slices.Collect(maps.Values(copies.relays)), ",")
-	if err := r.startShardFront(ports[0], c, "--cluster", "--http-port", web.port, "--sentinels", relays); err != nil {
+	arguments := []string{"--cluster", "--http-port", web.port, "--sentinels", relays}
+	if err := r.startFleetFront(ports[0], c.Shards[0], arguments...); err != nil {
 		return nil, err
 	}
 	for _, p := range ports {

@@ -85,6 +85,7 @@ type measurements map[string]func(context.Context, options) error
 var extras = withFrontRows(measurements{
 	"crash-after": crashAfter, "mass": mass, "pause": pauses, "undo": undo, "front-crowd": frontCrowd,
 	"fleets":           frontRow{"fleets", compareFleets}.run,
+	"primary-cpu":      frontRow{"primary-cpu", comparePrimaryCPU}.run,
 	"pair":             frontRow{"pair", comparePairs}.run,
 	"cluster-crash-5":  onCluster("cluster-crash-5", clusterNodes, "cluster-node-timeout 5000\n", clusterCrash),
 	"cluster-crash-15": onCluster("cluster-crash-15", clusterNodes, "cluster-node-timeout 15000\n", clusterCrash),
