@@ -1,7 +1,6 @@
 package link
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -16,7 +15,7 @@ type Payload struct {
 	// Size is the announced length in bytes, or 0 if an EOF mark ends the snapshot.
 	Size int64
 	// mark is the EOF mark, or nil if the length is known.
-	mark []byte
+	mark *endMark
 	// left is how many of the next bytes are known to belong to the snapshot: the rest of Size, or those that have been
 	// searched for the mark.
 	left int64
@@ -48,7 +47,7 @@ func payloadHeader(in *input) (*Payload, error) {
 			return nil, fmt.Errorf("not the start of a copy, is the address that of a primary? %q", line)
 		}
 		if mark, ok := strings.CutPrefix(line, "$EOF:"); ok && len(mark) >= markBytes {
-			return &Payload{in: in, mark: []byte(mark[:markBytes])}, nil
+			return &Payload{in: in, mark: newEndMark([]byte(mark[:markBytes]))}, nil
 		}
 		size, err := strconv.ParseInt(line[1:], 10, 64)
 		if err != nil || size < 0 {
@@ -87,7 +86,7 @@ func (p *Payload) available() int {
 	if p.mark == nil || p.left > 0 {
 		return int(min(int64(len(b)), p.left))
 	}
-	switch i := bytes.Index(b, p.mark); i {
+	switch i := p.mark.index(b); i {
 	case -1:
 		p.left = int64(max(0, len(b)-markBytes+1)) // the rest may be the first part of the mark
 	case 0:
