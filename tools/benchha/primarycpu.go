@@ -108,10 +108,20 @@ func (p loadedPrimary) load(ctx context.Context, generator string, l fleetLoad, 
 	}
 	generators.Wait()
 	took := time.Since(began)
+	// A rewrite that the load has begun is part of its cost, and a child's time shows only once the child has ended.
+	errRewrite := await(ctx, watchMax, p.rewritesNothing)
 	after, errAfter := p.cpu()
 	sent := float64(each * len(p.ports))
 	return turn{rate: sent / took.Seconds(), figure: sent / (after - before).Seconds()},
-		errors.Join(append(errs, errBefore, errAfter)...)
+		errors.Join(append(errs, errBefore, errRewrite, errAfter)...)
+}
+
+func (p loadedPrimary) rewritesNothing() error {
+	info, err := ha.Info(p.server, "persistence")
+	if err == nil && info["aof_rewrite_in_progress"] != "0" {
+		return errors.New("the primary is still rewriting its AOF")
+	}
+	return err
 }
 
 // cpu includes the children that have ended, since Valkey forks for a rewrite of its AOF.
