@@ -223,7 +223,7 @@ func (s *Server) openTCP(b bindAddress, port int) (listener, error) {
 	if err != nil {
 		return listener{}, fmt.Errorf("socket: %w", err)
 	}
-	options := newTCPOptions(fd, time.Duration(s.keepAlive.Load()))
+	options := newTCPOptions(fd, time.Duration(s.keepAlive.Load()), s.mptcp)
 	if err := s.bindTCP(fd, sa, b.isV6()); err != nil {
 		_ = unix.Close(fd)
 		return listener{}, err

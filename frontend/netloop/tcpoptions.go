@@ -16,8 +16,13 @@ type tcpOptions struct {
 	checked, inherited bool
 }
 
-// newTCPOptions sets the options on a socket that does not listen yet.
-func newTCPOptions(fd int, keepAlive time.Duration) *tcpOptions {
+// newTCPOptions sets the options on a socket that does not listen yet. A Multipath TCP listener also accepts plain
+// connections, and the kernel builds the two kinds differently. One connection says nothing about the next there, so
+// each gets its own options.
+func newTCPOptions(fd int, keepAlive time.Duration, isMultipath bool) *tcpOptions {
+	if isMultipath {
+		return &tcpOptions{checked: true}
+	}
 	o := &tcpOptions{keepAlive: int(keepAlive / time.Second)}
 	setTCPOptions(fd, o.keepAlive)
 	return o

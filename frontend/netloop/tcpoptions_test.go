@@ -26,7 +26,8 @@ func TestConnectionsHaveTheirOptions(t *testing.T) {
 	}
 }
 
-// TestOptionsThatAreNotInherited stands for a kernel whose connections do not copy the listener's options.
+// TestOptionsThatAreNotInherited stands for a kernel whose connections do not copy the listener's options, and for a
+// Multipath TCP listener of whose connections only some do.
 func TestOptionsThatAreNotInherited(t *testing.T) {
 	newSocket := func() int {
 		fd, err := unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
@@ -36,10 +37,13 @@ func TestOptionsThatAreNotInherited(t *testing.T) {
 		t.Cleanup(func() { unix.Close(fd) })
 		return fd
 	}
-	options := newTCPOptions(newSocket(), time.Minute)
-	for range 2 {
+	options := newTCPOptions(newSocket(), time.Minute, false)
+	multipath, heir := newTCPOptions(newSocket(), time.Minute, true), newSocket()
+	setTCPOptions(heir, 60)
+	multipath.ensure(heir, time.Minute)
+	for _, listener := range []*tcpOptions{options, options, multipath} {
 		fd := newSocket()
-		options.ensure(fd, time.Minute)
+		listener.ensure(fd, time.Minute)
 		checkTCPOptions(t, fd, 60)
 	}
 }
