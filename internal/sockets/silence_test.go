@@ -9,6 +9,7 @@ import (
 func TestOnlyUnansweredPacketsAreSilence(t *testing.T) {
 	for name, c := range map[string]struct {
 		repeats, probes uint8
+		backoff         uint8 // of the probes
 		sentMs, heardMs uint32
 		window, unsent  uint32
 		wantMs          int64
@@ -18,14 +19,16 @@ func TestOnlyUnansweredPacketsAreSilence(t *testing.T) {
 		"one loss after a long rest":      {repeats: 1, sentMs: 150, heardMs: 9000, wantMs: 350},
 		"one direction lost":              {repeats: 3, sentMs: 300, window: 1000, wantMs: 1700},
 		"closed window":                   {probes: 1, sentMs: 9000, heardMs: 5000},
-		"no route":                        {probes: 1, sentMs: 3000, heardMs: 3000, window: 1000, unsent: 9, wantMs: 200},
+		"no route":                        {probes: 1, backoff: 1, heardMs: 3000, window: 9, unsent: 9, wantMs: 200},
+		"a full queue":                    {probes: 2, sentMs: 3000, heardMs: 3000, window: 9, unsent: 9},
 		"lost probes":                     {probes: 3, sentMs: 9000, heardMs: 5000, wantMs: 5000},
 		"a peer without room answers":     {repeats: 5, sentMs: 3000, heardMs: 2990},
 		"that answer is still on the way": {repeats: 5, sentMs: 4, heardMs: 3200},
 	} {
 		info := &unix.TCPInfo{
-			Retransmits: c.repeats, Backoff: c.repeats, Rto: 200_000 << c.repeats, Probes: c.probes, Snd_wnd: c.window,
-			Notsent_bytes: c.unsent, Last_data_sent: c.sentMs, Last_ack_recv: c.heardMs, Last_data_recv: c.heardMs,
+			Retransmits: c.repeats, Backoff: c.repeats + c.backoff, Rto: 200_000 << c.repeats, Probes: c.probes,
+			Snd_wnd: c.window, Notsent_bytes: c.unsent,
+			Last_data_sent: c.sentMs, Last_ack_recv: c.heardMs, Last_data_recv: c.heardMs,
 		}
 		if got := silenceOf(info); got.Milliseconds() != c.wantMs {
 			t.Errorf("%s: %v", name, got)

@@ -127,6 +127,9 @@ func silenceOf(info *unix.TCPInfo) time.Duration {
 		return sinceHeard
 	case info.Notsent_bytes > 0 && info.Unacked == 0 && info.Snd_wnd > 0:
 		// Packets that cannot leave this machine, as without a route, are not repeated. The kernel probes instead.
+		if info.Backoff == 0 { // It does not back off if the interface's queue is merely full.
+			return 0
+		}
 		return min(sinceHeard, time.Duration(info.Probes)*timeout)
 	case info.Retransmits == 0:
 		return 0
