@@ -123,10 +123,19 @@ func (r *relay) isDead(server *end) bool {
 
 // HasLeft implements core.RelayedClient.
 func (e *end) HasLeft() (waited time.Duration, hasLeft bool) {
-	if e.ended {
-		return e.waited, true
+	switch {
+	case !e.ended:
+		return 0, hasHungUp(e.fd)
+	case e.isPartlyAnswered():
+		return 0, true
 	}
-	return 0, hasHungUp(e.fd)
+	return e.waited, true
+}
+
+// isPartlyAnswered reports whether a client that has ended has got replies since its last request, and has further
+// requests on their way. It has not waited in vain then, and may be an import over a slow path that is still reading.
+func (e *end) isPartlyAnswered() bool {
+	return e.peer.readAt > e.readAt && !sockets.HasDeliveredAll(e.peer.fd, true)
 }
 
 // WaitsOutOutages implements core.RelayedClient.

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rs/zerolog"
 	"golang.org/x/sys/unix"
 
 	"valkey/frontport/core"
@@ -190,6 +191,54 @@ func TestConnectionIsGivenUpWithItsClient(t *testing.T) {
 		_ = client.CloseWrite()
 		expectEnd(t, client)
 	})
+}
+
+// Both clients end their input long after their last request, while TCP repeats a packet.
+func TestOnlyAClientWithoutRepliesHasGivenUp(t *testing.T) {
+	t.Parallel()
+	for name, isAnswered := range map[string]bool{"an import": true, "a timeout": false} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			l, primary := listen(t), filterableListener(t)
+			start(t, l, primary.Addr().(*net.TCPAddr), func(o *Options) { o.Wait = 2 * patience })
+			client := connect(t, l)
+			_, _ = io.WriteString(client, "first")
+			server := accept(t, primary)
+			expect(t, server, "first")
+			heal := deafen(t, server)
+			_, _ = io.WriteString(client, "rest")
+			<-time.After(probeLag)
+			if isAnswered {
+				_, _ = io.WriteString(server, "reply")
+				expect(t, client, "reply")
+			}
+			_ = client.CloseWrite()
+			<-time.After(probeLag)
+			heal()
+			if got, _ := io.ReadAll(server); (string(got) == "rest") != isAnswered {
+				t.Errorf("the server gets %q", got)
+			}
+		})
+	}
+}
+
+func TestPendingResetsKeepOnlySpareFiles(t *testing.T) {
+	f := &port{options: Options{Log: zerolog.Nop()}, follower: new(follower), started: time.Now()}
+	f.prober = newProber(t.Context(), f)
+	r, primary := &relay{port: f, spareFiles: 1}, filterableListener(t)
+	for range 2 {
+		for _, wantKept := range []bool{true, false} {
+			fd, err := duplicate(connect(t, primary))
+			if err != nil {
+				t.Fatal(err)
+			}
+			r.postponeReset(&end{fd: fd, peer: new(end)})
+			if _, err := unix.FcntlInt(uintptr(fd), unix.F_GETFD, 0); (err == nil) != wantKept {
+				t.Errorf("want the socket kept: %v; asking for it gives %v", wantKept, err)
+			}
+		}
+		r.sendLastResets()
+	}
 }
 
 func TestOutageIsDatedByTheConnectionAndByTheProbes(t *testing.T) {

@@ -38,8 +38,8 @@ type end struct {
 	waits func() bool
 	// cameAt is when a client was connected to its server.
 	cameAt time.Duration
-	// readAt is when a request was last read here, or reading has resumed. waited is the time from then to the end of
-	// the input.
+	// readAt is when a request or reply was last read here, or reading has resumed. waited is the time from then to the
+	// end of a client's input.
 	readAt, waited time.Duration
 	// unsent holds bytes read from peer that this socket has not accepted yet. peer is not read until unsent is empty.
 	unsent []byte
@@ -68,6 +68,8 @@ type relay struct {
 
 	ends          map[int32]*end
 	pendingResets []pendingReset
+	// spareFiles is how many more of those may keep their sockets.
+	spareFiles int
 	// now is when this turn began, and unservedSince is paths.Table.UnservedSince at the last round of the watcher.
 	now, unservedSince time.Duration
 	sweptAt            time.Time
@@ -82,6 +84,7 @@ func newRelay(f *port) (*relay, error) {
 	}
 	return &relay{
 		poller: p, handed: make(chan *end, handedMax), port: f, ends: map[int32]*end{}, watcher: flowWatch{port: f},
+		spareFiles: (fileLimit() - filesFor(f.options.MaxClients)) / f.options.Threads,
 	}, nil
 }
 

@@ -31,31 +31,30 @@ type pendingReset struct {
 	againAt  time.Duration
 }
 
-func (p *pendingReset) send(now time.Duration) {
+func (r *relay) sendReset(p *pendingReset, now time.Duration) {
 	if p.fd < 0 {
 		p.endpoints.Reset()
 	} else {
-		p.closeSocket()
+		_ = unix.Close(int(p.fd)) // The descriptor is gone either way.
+		p.fd = -1
+		r.spareFiles++
 	}
 	pause := resetPause << p.attempts
 	p.attempts++
 	p.againAt = now + pause/2 + rand.N(pause)
 }
 
-func (p *pendingReset) closeSocket() {
-	_ = unix.Close(int(p.fd)) // The descriptor is gone either way.
-	p.fd = -1
-}
-
 // postponeReset takes over the socket of server. Its own reset is the surest to pass a firewall. But if it has requests
-// to deliver, only closing it now prevents that.
+// to deliver, only closing it now prevents that. It is also closed now if the next client may need its descriptor.
 func (r *relay) postponeReset(server *end) {
 	sockets.DiscardOnClose(server.fd)
-	reset := pendingReset{fd: server.fd, endpoints: sockets.EndpointsOf(server.fd)}
-	if sockets.HasDeliveredAll(server.fd, server.peer.ended) {
+	reset := pendingReset{fd: -1, endpoints: sockets.EndpointsOf(server.fd)}
+	if r.spareFiles > 0 && sockets.HasDeliveredAll(server.fd, server.peer.ended) {
 		_ = unix.EpollCtl(r.epoll, unix.EPOLL_CTL_DEL, int(server.fd), nil) // It may not be registered.
+		reset.fd = server.fd
+		r.spareFiles--
 	} else {
-		reset.closeSocket()
+		_ = unix.Close(int(server.fd)) // The descriptor is gone either way.
 	}
 	r.port.prober.use(func(t *paths.Table, _ time.Duration) { reset.tally = t.Tally() })
 	r.pendingResets = append(r.pendingResets, reset)
@@ -74,7 +73,7 @@ func (r *relay) sendDueResets() {
 	for i := range r.pendingResets {
 		p := &r.pendingResets[i]
 		if p.attempts == 0 && tally.HasConnectedSince(p.tally) || p.attempts > 0 && now >= p.againAt {
-			p.send(now)
+			r.sendReset(p, now)
 		}
 	}
 	r.pendingResets = slices.DeleteFunc(r.pendingResets, func(p pendingReset) bool { return p.attempts == resetAttempts })
@@ -83,7 +82,7 @@ func (r *relay) sendDueResets() {
 // sendLastResets is due when the primary has been replaced, or the relay ends.
 func (r *relay) sendLastResets() {
 	for i := range r.pendingResets {
-		r.pendingResets[i].send(r.now)
+		r.sendReset(&r.pendingResets[i], r.now)
 	}
 	r.pendingResets = nil
 }

@@ -121,9 +121,12 @@ func fileLimit() int {
 	return int(min(limit.Cur, math.MaxInt32))
 }
 
+// filesFor returns how many descriptors a port needs for so many clients.
+func filesFor(clients int) int { return 2*clients + reservedFiles }
+
 // fitFileLimit lowers MaxClients to fit the limit on open files.
 func (s *service) fitFileLimit() {
-	if o, limit := &s.options, fileLimit(); limit < 2*o.MaxClients+reservedFiles {
+	if o, limit := &s.options, fileLimit(); limit < filesFor(o.MaxClients) {
 		o.MaxClients = max(1, (limit-reservedFiles)/2)
 		o.Log.Warn().Int("maxclients", o.MaxClients).Int("open_files", limit).
 			Msg("The limit on open files lowers maxclients; raise it with ulimit -n or LimitNOFILE")

@@ -5,7 +5,7 @@ import "time"
 // RelayedClient is a client without a kept session, whose bytes a front port only copies. Its methods may cost system
 // calls.
 type RelayedClient interface {
-	// HasLeft also returns for how long the client had sent nothing by then.
+	// HasLeft also returns for how long the client had waited in vain by then.
 	HasLeft() (waited time.Duration, hasLeft bool)
 	WaitsOutOutages() bool
 }
