@@ -223,9 +223,9 @@ func TestOnlyAClientWithoutRepliesHasGivenUp(t *testing.T) {
 }
 
 func TestPendingResetsKeepOnlySpareFiles(t *testing.T) {
-	f := &port{options: Options{Log: zerolog.Nop()}, follower: new(follower), started: time.Now()}
+	f := &port{options: Options{Log: zerolog.Nop(), MaxClients: 10, Threads: 1}, follower: new(follower)}
 	f.prober = newProber(t.Context(), f)
-	r, primary := &relay{port: f, spareFiles: 1}, filterableListener(t)
+	r, primary := &relay{port: f, clientsPeak: 2, filesMax: filesFor(4) + 1}, filterableListener(t)
 	for range 2 {
 		for _, wantKept := range []bool{true, false} {
 			fd, err := duplicate(connect(t, primary))

@@ -68,8 +68,10 @@ type relay struct {
 
 	ends          map[int32]*end
 	pendingResets []pendingReset
-	// spareFiles is how many more of those may keep their sockets.
-	spareFiles int
+	// keptSockets counts those that have a socket. clientsPeak is the most clients that the port has had.
+	keptSockets, clientsPeak int
+	// filesMax is the process's limit on open files.
+	filesMax int
 	// now is when this turn began, and unservedSince is paths.Table.UnservedSince at the last round of the watcher.
 	now, unservedSince time.Duration
 	sweptAt            time.Time
@@ -84,7 +86,7 @@ func newRelay(f *port) (*relay, error) {
 	}
 	return &relay{
 		poller: p, handed: make(chan *end, handedMax), port: f, ends: map[int32]*end{}, watcher: flowWatch{port: f},
-		spareFiles: (fileLimit() - filesFor(f.options.MaxClients)) / f.options.Threads,
+		filesMax: fileLimit(),
 	}, nil
 }
 
@@ -173,6 +175,7 @@ func (r *relay) review(via *route) *route {
 			return via
 		case alive:
 			via = client.via
+			r.clientsPeak = max(r.clientsPeak, int(r.port.stats.clients.Load()))
 			r.ends[client.fd] = client
 			r.ends[client.peer.fd] = client.peer
 			r.watch(client)

@@ -37,7 +37,7 @@ func (r *relay) sendReset(p *pendingReset, now time.Duration) {
 	} else {
 		_ = unix.Close(int(p.fd)) // The descriptor is gone either way.
 		p.fd = -1
-		r.spareFiles++
+		r.keptSockets--
 	}
 	pause := resetPause << p.attempts
 	p.attempts++
@@ -49,15 +49,22 @@ func (r *relay) sendReset(p *pendingReset, now time.Duration) {
 func (r *relay) postponeReset(server *end) {
 	sockets.DiscardOnClose(server.fd)
 	reset := pendingReset{fd: -1, endpoints: sockets.EndpointsOf(server.fd)}
-	if r.spareFiles > 0 && sockets.HasDeliveredAll(server.fd, server.peer.ended) {
+	if r.keptSockets < r.spareFiles() && sockets.HasDeliveredAll(server.fd, server.peer.ended) {
 		_ = unix.EpollCtl(r.epoll, unix.EPOLL_CTL_DEL, int(server.fd), nil) // It may not be registered.
 		reset.fd = server.fd
-		r.spareFiles--
+		r.keptSockets++
 	} else {
 		_ = unix.Close(int(server.fd)) // The descriptor is gone either way.
 	}
 	r.port.prober.use(func(t *paths.Table, _ time.Duration) { reset.tally = t.Tally() })
 	r.pendingResets = append(r.pendingResets, reset)
+}
+
+// spareFiles returns this relay's share of the descriptors that no client is likely to need. Clients that are closed in
+// an outage come back, and more may join them.
+func (r *relay) spareFiles() int {
+	o := &r.port.options
+	return (r.filesMax - filesFor(min(2*r.clientsPeak, o.MaxClients))) / o.Threads
 }
 
 // sendDueResets begins with each once a probe has reached the primary since the end of its pair.
