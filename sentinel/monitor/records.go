@@ -233,5 +233,7 @@ func (w *watch) addSet(r *record) {
 	}
 	if set := w.setUpdater.ShrinksTo(); !set.IsZero() {
 		r.text(observe.ShrinkField, set.String())
+	} else if o.Situation.Abstains() {
+		r.text(observe.ShrinkField, observe.AnySet)
 	}
 }

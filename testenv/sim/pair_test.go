@@ -251,6 +251,18 @@ func TestOneSentinelActsIfNoOtherCanAgree(t *testing.T) {
 	f.mustServeAlone(t, a)
 }
 
+// TestBlindTieBreakerDelaysNothing has a firewall keep one sentinel from the primary. Then the replica's machine fails.
+func TestBlindTieBreakerDelaysNothing(t *testing.T) {
+	for blind := range 3 {
+		f, a, b := duo(t, syncsEverySecond)
+		f.sever(f.Nodes[blind].addr(), a.addr(), false, time.Hour)
+		f.Run(10 * time.Second)
+		f.Nodes[(blind+1)%3].kill()
+		b.kill()
+		f.writesFlow("the replica's machine failed", f.Shape.RecoverWithin)
+	}
+}
+
 // TestLossyPrimaryKeepsItsReplica has a primary blame its replica soon after some of its reports were late, although
 // it ran no slow command. Then it fails for good.
 func TestLossyPrimaryKeepsItsReplica(t *testing.T) {

@@ -2,10 +2,12 @@ package insync
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"valkey/protocol/syncset"
 	"valkey/sentinel/ledger"
+	"valkey/sentinel/monitor/classify"
 	"valkey/sentinel/monitor/observe"
 )
 
@@ -36,7 +38,7 @@ func (o *Owner) watchBlame() {
 	if isUnproven {
 		primary.Ask(0)
 	}
-	v.DoubtsPrimary = v.IsPrimaryLate || hasReplica && isUnproven
+	v.DoubtsPrimary = v.IsPrimaryLate || hasReplica && isUnproven || o.awaitsRestore()
 }
 
 // leastLateness returns the lateness of the promptest replica that answers and could be promoted, if there is one.
@@ -52,6 +54,19 @@ func (o *Owner) leastLateness() (least time.Duration, found bool) {
 		}
 	}
 	return least, found
+}
+
+// Abstains reports whether this sentinel lets the others leave the primary alone. One that reaches no server does,
+// since it knows no successor for which the replica should be kept.
+func (v *Situation) Abstains() bool {
+	return v.AllowsAlone && v.find(func(s *Server) bool { return s.Answers && !s.Gone }) == nil
+}
+
+// awaitsRestore reports whether a running replica has yet to copy restored data, while the task that restores it holds
+// writes back and pauses failovers. That replica is the way back to the former data if the primary fails.
+func (o *Owner) awaitsRestore() bool {
+	isCopying := func(c *classify.Server) bool { return c.MissedRestore && !c.Gone() }
+	return o.fleet.Agreed != nil && o.fleet.Agreed.Paused != nil && slices.ContainsFunc(o.observed[1:], isCopying)
 }
 
 // Shrinks returns the number of the in-sync set in r if that set leaves the current primary alone, and otherwise zero.

@@ -9,6 +9,9 @@ import (
 // ShrinkField is the field of SENTINEL PRIMARY in which a sentinel names the in-sync set of one that it wants to issue.
 const ShrinkField = "sync-wanted-set"
 
+// AnySet is the value of ShrinkField from a sentinel that leaves the choice to the others.
+const AnySet = "any"
+
 const (
 	// opinionPeriod is the least time between two questions for a peer's opinion.
 	opinionPeriod = 50 * time.Millisecond
@@ -30,7 +33,7 @@ type opinion struct {
 // since or later. Otherwise it asks again when that is due. A peer that may not be asked is taken to agree.
 func (p *Peer) Agrees(set syncset.Number, since time.Duration) bool {
 	f, o := p.Fleet, &p.opinion
-	if o.answeredAt >= since && (o.isWithheld || o.wanted == set.String()) {
+	if o.answeredAt >= since && (o.isWithheld || o.wanted == set.String() || o.wanted == AnySet) {
 		return true
 	}
 	isAwaited := o.askedAt > o.answeredAt && o.askedAt >= p.UpSince()
