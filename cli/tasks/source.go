@@ -94,10 +94,29 @@ func (f *fleet) currentSource(preferred *remote.Node, patient bool) (source, err
 	if first != nil && patient {
 		return source{}, fmt.Errorf("no replica is up to date: %w", first)
 	}
-	if strings.Contains(f.record["flags"], "down") { // The primary may have restarted with less data than a replica.
+	// The primary may have restarted with less data than a replica. Or only the sentinel is cut off from it.
+	if strings.Contains(f.record["flags"], "down") && !f.primaryHasMost() {
 		return source{}, fmt.Errorf("no replica is up to date, and %s sees the primary as %s", f.asked, f.record["flags"])
 	}
 	return source{Node: f.primary, since: since}, nil
+}
+
+// primaryHasMost reports whether there are replicas, and each shows that its data is a part of the primary's history.
+func (f *fleet) primaryHasMost() bool {
+	p := f.primary.Info
+	mayHaveMore := func(n *remote.Node) bool {
+		if n.Refresh() != nil {
+			return true
+		}
+		switch at := dumps.PositionOf(n); at.ID {
+		case p["master_replid"]:
+			return at.Offset > p.Int("master_repl_offset")
+		case p["master_replid2"]:
+			return at.Offset >= p.Int("second_repl_offset")
+		}
+		return true
+	}
+	return len(f.replicas) > 0 && !slices.ContainsFunc(f.replicas, mayHaveMore)
 }
 
 // survivor returns the replica with the highest offset, for use when the primary has failed with trouble. It returns
