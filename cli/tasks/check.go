@@ -147,6 +147,7 @@ func rehearse(r *runner, name string) (*rehearsed, error) {
 	for i, s := range all {
 		found.add(s, replies[i], errs[i])
 	}
+	found.addUntimed(those(all, func(s *remote.Node) bool { return errs[slices.Index(all, s)] == nil }))
 	found.addUnlisted(v, all)
 	v.dropRetired()
 	found.addLinks(v)
@@ -155,6 +156,33 @@ func rehearse(r *runner, name string) (*rehearsed, error) {
 	}
 	found.warnings = frontWarnings(frontPortsAt(all, name))
 	return found, nil
+}
+
+// addUntimed names the sentinels that lack the recovery time which another has. A failover that needs one of them
+// waits for down-after-milliseconds.
+func (x *rehearsed) addUntimed(answering []*remote.Node) {
+	const option = "recover-within-milliseconds"
+	var untimed []*remote.Node
+	var ms int64
+	for _, s := range answering {
+		switch reply, err := local(s, "MASTER", x.name); {
+		case err != nil:
+			x.addUntried(fmt.Sprintf("%s: its %s (%v)", s, option, err))
+		case sentinels.Fields(reply).Int(option) == 0:
+			untimed = append(untimed, s)
+		default:
+			ms = sentinels.Fields(reply).Int(option)
+		}
+	}
+	if ms == 0 {
+		return
+	}
+	for _, s := range untimed {
+		x.addGap(&gap{
+			problem: fmt.Sprintf("%s lacks %s, which another sentinel has", s, option),
+			remedy:  fmt.Sprintf("send it SENTINEL SET %s %s %d", x.name, option, ms),
+		})
+	}
 }
 
 // addUnlisted names the running sentinels that --sentinel lacks.

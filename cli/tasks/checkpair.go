@@ -1,6 +1,7 @@
 package tasks
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -60,12 +61,25 @@ func (x *rehearsed) addPairSettings(n *remote.Node, isOneOfTwo bool) {
 			remedy:  "run configure " + sentinels.ServeAlone + " yes",
 		})
 	}
+	if isOneOfTwo && hasPriorityZero(n) {
+		x.addGap(&gap{
+			problem: fmt.Sprintf("%s has replica-priority 0, so it cannot be in sync as a replica", n),
+			remedy:  "run configure replica-priority 100",
+		})
+	}
 	if isOneOfTwo && n.Info["min_slaves_good_slaves"] != "" { // INFO has this field only under min-replicas-to-write.
 		x.addGap(&gap{
 			problem: fmt.Sprintf("%s has min-replicas-to-write, so it takes no writes alone", n),
 			remedy:  "run configure min-replicas-to-write 0",
 		})
 	}
+}
+
+// hasPriorityZero needs CONFIG for a primary, whose INFO lacks the priority. It reports false if that is switched off.
+func hasPriorityZero(n *remote.Node) bool {
+	const directive = "replica-priority"
+	settings, _ := n.Record("CONFIG", "GET", directive)
+	return cmp.Or(n.Info["slave_priority"], settings[directive]) == "0"
 }
 
 // addTieBreaker finds a machine with a server whose loss would leave too few sentinels to shrink the in-sync set.

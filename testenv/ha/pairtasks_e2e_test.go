@@ -8,10 +8,12 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
 
+	"valkey/protocol/syncset"
 	"valkey/testenv"
 	"valkey/testenv/ha"
 	"valkey/testenv/traffic"
@@ -198,6 +200,14 @@ func TestCheckFindsWhatDefeatsAPair(t *testing.T) {
 		op.succeeds("configure", "sync-serve-alone", "yes")
 		op.succeeds("wait-healthy")
 	}
+	primary := op.namedPrimary()
+	op.ask(primary, "CONFIG", "SET", "replica-priority", 0)
+	op.findsGap(primary.Addr + " has replica-priority 0")
+	op.ask(primary, "CONFIG", "SET", "replica-priority", 100)
+	for i, s := range op.Sentinels {
+		op.ask(s, "SENTINEL", "SET", ha.Name, "recover-within-milliseconds", min(i, 1)*60000)
+	}
+	op.findsGap(op.Sentinels[0].Addr + " lacks recover-within-milliseconds")
 	op.fails("takes no writes without the other", "configure", "min-replicas-to-write", "1")
 	op.succeeds("configure", "min-replicas-to-write", "1", "--yes")
 	op.findsGap("has min-replicas-to-write, so it takes no writes alone")
@@ -372,6 +382,29 @@ func TestRestoreLeavesOutTheReplicaOfAPair(t *testing.T) {
 	op.prints(op.Servers[1].Addr+" is left out", "restore", "b.rdb", "--yes", "--no-save", "--timeout", "15")
 	holds(t, primary, "saved", "GET", "order")
 	says(t, primary, "OK", "SET", "later", 1)
+}
+
+// TestPairOutlastsACrashInARestore kills the primary while its replica waits for the restored data.
+func TestPairOutlastsACrashInARestore(t *testing.T) {
+	t.Parallel()
+	op := operatePair(t, ha.Options{})
+	primary := op.Settle(t)
+	replica := op.Servers[1-slices.Index(op.Servers, primary)]
+	op.ask(primary, "SET", "order", "saved")
+	op.succeeds("backup", "b.rdb")
+	op.ask(primary, "SET", "order", "former")
+	op.ask(primary, "CONFIG", "SET", "rdb-key-save-delay", time.Minute.Microseconds())
+	for _, s := range op.Sentinels {
+		op.ask(s, "SENTINEL", "SET", ha.Name, "down-after-milliseconds", 3000)
+	}
+	var restoring sync.WaitGroup
+	restoring.Go(func() { op.fails("run it again", "restore", "b.rdb", "--yes", "--no-save", "--timeout", "15") })
+	says(t, replica, "master_sync_in_progress:1", "INFO", "replication")
+	<-time.After(syncset.Lease + time.Second) // The primary has reported the replica as silent by then.
+	op.check(op.Kill(syscall.SIGKILL, primary))
+	restoring.Wait()
+	says(t, replica, "OK", "SET", "later", 1)
+	holds(t, replica, "former", "GET", "order")
 }
 
 func TestMoveFromAStockPair(t *testing.T) {
