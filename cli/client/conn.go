@@ -31,6 +31,8 @@ type Conn struct {
 
 	// patience is the timeout for each read and write. 0 means none.
 	patience time.Duration
+	// hasTimedOut is set once that has closed the connection.
+	hasTimedOut bool
 
 	net.Conn
 	in  *resp.Reader
@@ -72,6 +74,9 @@ func (c *Conn) SetPatience(limit time.Duration) {
 
 // patiently performs one read or write under the timeout of SetPatience, and closes the connection if it expires.
 func (c *Conn) patiently(transfer func([]byte) (int, error), b []byte) (int, error) {
+	if c.hasTimedOut {
+		return 0, fmt.Errorf("an earlier request has timed out: %w", net.ErrClosed)
+	}
 	if c.patience == 0 {
 		return transfer(b)
 	}
@@ -80,6 +85,7 @@ func (c *Conn) patiently(transfer func([]byte) (int, error), b []byte) (int, err
 	}
 	n, err := transfer(b)
 	if errors.Is(err, os.ErrDeadlineExceeded) {
+		c.hasTimedOut = true
 		_ = c.Close() // The timeout is the error to report.
 	}
 	return n, err

@@ -282,6 +282,21 @@ func TestStatusShowsEverySentinelsProblems(t *testing.T) {
 	})
 }
 
+func TestStatusAsksOnIfASentinelListsNothing(t *testing.T) {
+	broken := fake(t, map[string]string{
+		"PING": "+PONG", "SENTINEL QUORUM STATUS": "*2\r\n+voters\r\n+0", "SENTINEL LOCAL MASTERS": "?",
+	})
+	working := testenv.Ours.StartSentinel(t, "sentinel monitor m 127.0.0.1 1 1")
+	g, err := sentinels.New(broken+","+working.Addr, "", "", client.Local())
+	if err != nil {
+		t.Fatal(err)
+	}
+	var text strings.Builder
+	if err := g.View(&text, []string{"status"}, false); err != nil || !strings.Contains(text.String(), "\nm: ") {
+		t.Errorf("status ends with %v after:\n%s", err, &text)
+	}
+}
+
 func TestStatusCountsManyPrimaries(t *testing.T) {
 	host, port, _ := strings.Cut(testenv.Start(t).Addr, ":")
 	lines := []string{"sentinel bootstrap-expect 1"}

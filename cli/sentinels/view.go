@@ -150,6 +150,8 @@ func (k *knowledge) who(id string) string {
 	return short
 }
 
+var errNotWatched = errors.New("no primary is watched")
+
 // primaries returns the records of the primaries to show: the one given with --primary-name, or else all.
 func (k *knowledge) primaries() ([]Row, error) {
 	all, err := ownView(k.conn, "MASTERS")
@@ -157,7 +159,7 @@ func (k *knowledge) primaries() ([]Row, error) {
 		all = slices.DeleteFunc(all, func(p Row) bool { return p["name"] != k.group.name })
 	}
 	if err == nil && len(all) == 0 {
-		err = errors.New("no primary is watched")
+		err = errNotWatched
 		if k.group.name != "" {
 			err = fmt.Errorf("%w under the name %q", err, k.group.name)
 		}
@@ -325,7 +327,7 @@ func (k *knowledge) status(w io.Writer) error {
 		return fmt.Errorf("these sentinels do not decide as a group: %s", v.Str)
 	}
 	primaries, err := k.primaries()
-	if err != nil && k.checking {
+	if err != nil && (k.checking || !errors.Is(err, errNotWatched)) {
 		return err
 	}
 	for _, c := range clustersOf(primaries) {
