@@ -95,7 +95,8 @@ func (f *folder) checkRoot() error {
 	id, err := f.readID()
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return fmt.Errorf("the folder %s was removed, replaced or unmounted", f.root)
+		return fmt.Errorf("the folder %s was removed, replaced or unmounted: bring it back, or restart the archiver to "+
+			"begin a new archive there", f.root)
 	case err == nil && id != *prepared:
 		return fmt.Errorf("the folder %s was removed, replaced or unmounted: %w", f.root, ErrReplaced)
 	}

@@ -115,7 +115,9 @@ func TestRoleArchives(t *testing.T) {
 
 	s.vars.Archive = "/var/lib/our archive"
 	s.vars.Password = secretMark + "-new"
-	s.apply("a folder and a new password", true)
+	if out := s.apply("a folder and a new password", true); !strings.Contains(out, "on this machine's own disk") {
+		t.Error("the role does not warn of a folder that is not shared")
+	}
 	s.password = s.vars.Password
 	l.use(s.client())
 	s.wantOnAll("OK", "acl", "setuser", "default", "resetpass", ">"+s.password)

@@ -60,6 +60,10 @@ class Archiver:
     def is_folder(self):
         return os.path.isabs(self.place)
 
+    def is_on_root_disk(self):
+        folder = pathlib.Path(os.path.realpath(self.place))
+        return self.is_folder() and not any(os.path.ismount(path) for path in [folder, *folder.parents][:-1])
+
     def check(self):
         if not self.place:
             return
@@ -151,6 +155,10 @@ class Archiver:
         """Servers of packages without the program know of no archive."""
         if os.path.exists(PROGRAM):
             run(PROGRAM, "forget", *self.fleet.cli_options(), **self.fleet.cli_variables())
+
+    def can_begin(self):
+        """An operator may have switched strict mode off, to run on one server. The archivers wait for it."""
+        return bool(re.search(r"min_sync_replicas:[1-9]", self.fleet.info("replication")))
 
     def newest_time(self):
         found = re.search(r"archive_newest_time:(\d+)", self.fleet.info("replication"))

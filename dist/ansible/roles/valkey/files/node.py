@@ -273,6 +273,9 @@ class Node:
     def warnings(self, rotated):
         if self.archiver.place and (self.move.following or self.new and self.move.wanted):
             yield "The archive begins with fleet cut-over. Until then the archivers wait, and are untested."
+        if self.archiver.is_on_root_disk():
+            yield (f"{self.archiver.place} (valkey_archive) is on this machine's own disk, so the archive would be lost "
+                   "with the machines. Mount a shared folder there, and restart the archivers.")
         if not self.new and not self.move.following and self.has_left_strict_mode():
             yield ("Strict mode has been switched off by hand, and stays so. Once all machines are back, run: "
                    f"valkey-cli --sentinel ... configure min-sync-replicas {self.settings['server']['min-sync-replicas']}")
@@ -612,7 +615,7 @@ class Node:
     def confirm_archive(self):
         """Runs when all archivers have changed, because the fleet forgets only a place that none is connected for."""
         former, wanted = self.record.get("archive", {}), self.archiver.state()
-        if former == wanted or self.move.following:
+        if former == wanted or self.move.following or wanted and not self.archiver.can_begin():
             return {"changed": False}
         if former and former["place"] != wanted.get("place"):
             self.archiver.forget()
