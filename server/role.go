@@ -19,6 +19,7 @@ import (
 // see replica.Replica.Follow.
 func (s *Server) follow(address configs.HostPort, handover func(accepted bool)) {
 	s.dropTakeover()
+	s.expectStrays()
 	s.strict.Conclude()
 	s.sessions.Protector.Following()
 	s.strict.Following()

@@ -71,9 +71,12 @@ type Server struct {
 	failover core.Failover
 	// takeover is a PSYNC FAILOVER that waits for the end of the stream, or nil. The engine lock guards it.
 	takeover *takeover
-	loops    *netloop.Server
-	log      *shell.Log
-	title    *shell.Title
+	// straysDueMs is when stepStrays acts, or 0. The engine lock guards it.
+	straysDueMs clock.Instant
+
+	loops *netloop.Server
+	log   *shell.Log
+	title *shell.Title
 
 	facts        session.Facts
 	conns        shell.Conns

@@ -57,7 +57,7 @@ func (s *Server) after() (nextMs clock.Instant, more bool) {
 	handingOver := s.failover.State() == core.WaitingForSync
 	for _, ms := range [...]clock.Instant{
 		s.stepShard(now), s.stepMover(now), s.stepFailover(now), s.stepTakeover(now), s.strict.Step(now, handingOver),
-		s.users.Step(now),
+		s.users.Step(now), s.stepStrays(now),
 		s.primary.Feed(now, quiet), s.storage.Saver.SaveIfDue(now), s.shutdownCron(now),
 		s.storage.Appender.TendLog(now), busMs,
 		sessionsMs,

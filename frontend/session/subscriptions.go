@@ -15,6 +15,9 @@ type Subscriptions struct {
 // Count is the number of all subscriptions of every kind.
 func (s *Subscriptions) Count() int { return s.Channels.Len() + s.Patterns.Len() + s.Shards.Len() }
 
+// MayMatchEvents reports whether a keyspace event could match one of the subscriptions.
+func (s *Subscriptions) MayMatchEvents() bool { return s.toEvents > 0 }
+
 // Set is a set that keeps insertion order, except that a removal moves the last value into the gap. Most sets have a
 // single value, and there may be a million sets, so only large ones have a map.
 type Set[K comparable] struct {
