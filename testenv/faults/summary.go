@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"valkey/testenv/traffic"
 )
@@ -100,13 +101,19 @@ func (v verdict) outcomes(subject string, wanted func(traffic.Outcome) bool) (ou
 	return outcomes
 }
 
-// suffered gives the longest pause, and those counts that are not zero.
+// suffered gives the longest pause, and those counts that are not zero. Subscribers can stay on a dead connection long
+// after all others are served, so their pause stands apart if it is over a second longer.
 func suffered(outcomes []traffic.Outcome) string {
 	if len(outcomes) == 0 {
 		return "–"
 	}
 	sum := traffic.Sum(outcomes...)
+	subscribes := func(o traffic.Outcome) bool { return cargoOf(o.Client) == message }
+	callers := traffic.Sum(slices.DeleteFunc(slices.Clone(outcomes), subscribes)...)
 	parts := []string{fmt.Sprintf("%.1f s", sum.Pause.Seconds())}
+	if sum.Pause > callers.Pause+time.Second {
+		parts[0] = fmt.Sprintf("%.1f s (subscribers %s)", callers.Pause.Seconds(), parts[0])
+	}
 	add := func(count int, what string) {
 		if count > 0 {
 			parts = append(parts, fmt.Sprint(count, " ", what))
