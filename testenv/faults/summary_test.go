@@ -67,7 +67,10 @@ func TestAlikeSubjectsAreShownAndNotJudged(t *testing.T) {
 }
 
 func TestALongerPauseOfSubscribersStandsApart(t *testing.T) {
-	for pause, want := range map[time.Duration]string{3 * time.Second: "3.0 s", time.Minute: "2.0 s (subscribers 60.0 s)"} {
+	for pause, want := range map[time.Duration]string{
+		3 * time.Second: "3.0 s",
+		time.Minute:     "2.0 s (subscribers 60.0 s)",
+	} {
 		got := suffered([]traffic.Outcome{{Client: workers, Pause: 2 * time.Second}, {Client: gateway, Pause: pause}})
 		if got != want {
 			t.Errorf("got %q, want %q", got, want)
