@@ -164,10 +164,10 @@ func TestLoneServerMovesToANewAddress(t *testing.T) {
 	f.must(f.Configure(lone, "port "+port))
 	lone.Addr = "127.0.0.1:" + port
 	f.must(f.Start(lone, stale))
-	says(t, stale, "OK", "REPLICAOF", "127.0.0.1", port)
 	for _, n := range f.Sentinels {
 		says(t, n, "OK", "SENTINEL", "REMOVE", ha.Name)
 	}
+	says(t, stale, "OK", "REPLICAOF", "127.0.0.1", port)
 	for _, n := range f.Sentinels {
 		says(t, n, "OK", "SENTINEL", "MONITOR", ha.Name, "127.0.0.1", port, 2)
 	}
