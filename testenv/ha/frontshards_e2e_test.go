@@ -169,6 +169,7 @@ func TestFrontPortFollowsAFleetToThreeShardsAndBack(t *testing.T) {
 
 	op.fails(ha.Name+" has the first port of the front port on 127.0.0.1", "shard", "remove", ha.Name)
 	op.succeeds("shard", "remove", "two")
+	loads.awaitRound(t) // As the task advises, the servers first redirect the clients that have an old map.
 	noError(t, op.Kill(syscall.SIGKILL, two.Servers...))
 	loads.awaitRound(t)
 	early.play("PING => PONG")
