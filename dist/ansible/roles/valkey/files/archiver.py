@@ -41,6 +41,12 @@ def words(value):
     return [str(item) for item in (value if isinstance(value, list) else [value]) if item not in (None, "")]
 
 
+def mount_of(path):
+    """Returns the mount point that has a path, which need not exist yet."""
+    folder = pathlib.Path(os.path.realpath(path))
+    return next(above for above in [folder, *folder.parents] if os.path.ismount(above))
+
+
 class Archiver:
     """certificates is a digest of the TLS files. Without a place, there is to be no archiver."""
 
@@ -60,9 +66,8 @@ class Archiver:
     def is_folder(self):
         return os.path.isabs(self.place)
 
-    def is_on_root_disk(self):
-        folder = pathlib.Path(os.path.realpath(self.place))
-        return self.is_folder() and not any(os.path.ismount(path) for path in [folder, *folder.parents][:-1])
+    def is_on_own_disk(self, data_folder):
+        return self.is_folder() and mount_of(self.place) in (mount_of("/"), mount_of(data_folder))
 
     def check(self):
         if not self.place:

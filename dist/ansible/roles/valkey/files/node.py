@@ -273,7 +273,7 @@ class Node:
     def warnings(self, rotated):
         if self.archiver.place and (self.move.following or self.new and self.move.wanted):
             yield "The archive begins with fleet cut-over. Until then the archivers wait, and are untested."
-        if self.archiver.is_on_root_disk():
+        if self.archiver.is_on_own_disk(FOLDERS["server"]):
             yield (f"{self.archiver.place} (valkey_archive) is on this machine's own disk, so the archive would be lost "
                    "with the machines. Mount a shared folder there, and restart the archivers.")
         if not self.new and not self.move.following and self.has_left_strict_mode():
