@@ -9,7 +9,7 @@ import (
 func TestOnlyUnansweredPacketsAreSilence(t *testing.T) {
 	for name, c := range map[string]struct {
 		repeats, probes uint8
-		backoff         uint8 // of the probes
+		backoff         uint8 // This counts the probes after which the kernel has doubled its pause.
 		sentMs, heardMs uint32
 		window, unsent  uint32
 		wantMs          int64

@@ -128,6 +128,7 @@ type Situation struct {
 	// no less than a replica has.
 	IsPrimaryLate bool
 	// DoubtsPrimary is set while the primary blames a replica, and this sentinel reaches that replica better than it.
+	// It is also set while that replica is the way back from a restore.
 	DoubtsPrimary bool
 	// Leaving is the ill primary that is being replaced, or zero. Unfit is the same, but lasts until its successor has had
 	// time to serve.
